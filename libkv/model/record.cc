@@ -7,6 +7,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/inline_vector.h"
+#include "libkv/base/planted.h"
 
 namespace kv {
 
@@ -54,7 +55,9 @@ std::vector<Sibling> merge_last_write_wins(const Record& a, const Record& b) {
   const Sibling* newest = nullptr;
   for (const Record* record : {&a, &b}) {
     for (const Sibling& sibling : record->siblings) {
-      if (newest == nullptr || is_older(*newest, sibling)) newest = &sibling;
+      if (newest == nullptr ||
+          (KV_PLANTED(lww_by_dots) ? newest->dot < sibling.dot : is_older(*newest, sibling)))
+        newest = &sibling;
     }
   }
   if (newest == nullptr) return {};

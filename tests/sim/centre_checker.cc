@@ -67,6 +67,8 @@ struct PlaceChecker::FrameWitness {
     on_try(put.id);
   }
   void on(msg::ClientGet&& get) const { on_try(get.id); }
+  void on(msg::ClientScan&& scan) const { on_try(scan.id); }
+  void on(msg::ScanDone&& done) const { on_reply(done.id, done.answer); }
   void on(msg::PutDone&& done) const { on_reply(done.id, done.answer); }
   void on(msg::GetDone&& done) const { on_reply(done.id, done.answer); }
   void on(msg::Routes&& routes) const {

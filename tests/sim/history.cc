@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/model/keyspace.h"
+
 namespace kv {
 
 namespace {
@@ -85,6 +87,9 @@ void History::end_put(const std::string& key, const msg::ClientPut& put, const m
     ++figures_.unknown;
   } else {
     ++figures_.unavailable;
+    if (done.answer == Answer::denied &&
+        (!allows_denials_ || (put.tombstone && is_size_limit_text(done.detail))))
+      violation(key + ": put " + shown(put.put) + " was denied: " + done.detail);
     if (!entry.mints.empty())
       say(key + ": put " + shown(put.put) + " was answered " + to_string(done.answer) +
           " but had been minted");
@@ -114,6 +119,7 @@ void History::saw_made(SimHost coordinator, const msg::MintMade& made, Instant n
     for (const Mint& earlier : mints)
       if (earlier.dot == sibling.dot) return;
     mints.push_back({sibling.dot, sibling.timestamp});
+    put.timestamps.insert(sibling.timestamp);
     if (asked.mode == PutMode::over_what_is_there) {
       put.covers.push_back({now, made.record.context, {sibling.dot}});
     } else if (asked.mode == PutMode::over_context) {
@@ -153,6 +159,7 @@ void History::note_wider_cover(const std::string& key, const Record& record, Ins
   const auto found = history->second.puts.find(oldest->put);
   if (found == history->second.puts.end()) return;
   Put& put = found->second;
+  if (put.tombstone) put.timestamps.insert(oldest->timestamp);
   if (put.acknowledged || put.mode != PutMode::over_what_is_there) return;
   const bool is_known = !put.covers.empty() && put.covers.back().context.covers(record.context) &&
                         put.covers.back().kept.size() <= record.siblings.size();
@@ -240,8 +247,19 @@ bool History::covers_any(const CausalContext& covered, const PutId& id, const Pu
   return false;
 }
 
+/// Returns true if `by` may replace the put in an lww keyspace. A write that had ended before the
+/// put began may do so only if the clocks differ, or if it was made again.
+bool History::may_win(const Put& by, const Put& put) const {
+  if (by.timestamps.empty() || put.timestamps.empty()) return false;
+  const bool are_clocks_equal = purged_no_sooner_ != Duration::zero();
+  if (are_clocks_equal && by.acknowledged && by.acknowledged_at < put.begun && !is_made_again(by))
+    return false;
+  return *by.timestamps.rbegin() >= *put.timestamps.begin();
+}
+
 /// Whether `by` covered the put before `by` was acknowledged, and no later than `until`.
-bool History::covers_put(const Put& by, const PutId& id, const Put& put, Instant until) {
+bool History::covers_put(const Put& by, const PutId& id, const Put& put, Instant until) const {
+  if (put.terms.last_write_wins) return by.begun <= until && may_win(by, put);
   for (const Cover& cover : by.covers) {
     if (cover.at > until || (by.acknowledged && cover.at > by.acknowledged_at)) continue;
     for (const auto& [attempt, mints] : put.mints) {
@@ -386,7 +404,9 @@ bool History::replaces(const KeyHistory& history, const PutId& plain_id, const P
   if (is_made_again(plain)) return false;
   // One that was covered when a search found it covers nothing more.
   for (const auto& [id, other] : history.puts)
-    if (&other != &plain && covers_put(other, plain_id, plain, plain.acknowledged_at)) return false;
+    if (&other != &plain && &other != &put &&
+        covers_put(other, plain_id, plain, plain.acknowledged_at))
+      return false;
   for (const auto& [attempt, mints] : plain.mints)
     for (const Mint& mint : mints)
       if (!plain.tombstone && mint.timestamp <= left.timestamp) return false;

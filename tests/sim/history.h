@@ -22,6 +22,8 @@
 //             hold it durably; a slot and a hint for it are one
 //   twice     a dot made for two values, or two attempts of a put in one record
 //
+// In an lww keyspace, a put covers those with lower timestamps instead.
+//
 // A sloppy put may be made again when nobody can say whether it was made; it may then come back
 // after a delete that saw it (kv-consistency(7), "Safe to try again"). Such puts are counted, and
 // their revival is not judged; nor is that of a request which the network delivers twice, as no
@@ -74,6 +76,10 @@ class History {
   /// Only falsehood is a violation for keys with this prefix, from violation number `since` on.
   void excuse(const std::string& prefix, size_t since);
 
+  /// Keyspaces may be read-only or at their size limits from now on.
+  void allow_denials() { allows_denials_ = true; }
+  bool allows_denials() const { return allows_denials_; }
+
   /// What a put waits for.
   struct Terms {
     unsigned w = 0, n = 0;
@@ -81,6 +87,7 @@ class History {
     bool grows = false;   ///< Until it has, members have several slots.
     /// kv reports the loss of so many copies, which is a strict keyspace's W. 0: it does not.
     unsigned reported_loss = 0;
+    bool last_write_wins = false;
   };
   /// A client begins a put.
   void begin_put(const std::string& key, const msg::ClientPut& put, const Terms& terms,
@@ -165,6 +172,7 @@ class History {
     CausalContext reply_context;
     std::map<Attempt, std::vector<Mint>> mints;
     std::vector<Cover> covers;
+    std::set<WallTime> timestamps;  // Those of its mints, and those that a delete was raised to.
     std::set<MemberNumber> direct, hinted;  // Slots that said durable, or for which a hint did.
   };
   struct KeyHistory {
@@ -187,8 +195,9 @@ class History {
     msg::Members hint_for;
   };
 
-  static bool covers_put(const Put& by, const PutId& id, const Put& put,
-                         Instant until = Instant::max());
+  bool covers_put(const Put& by, const PutId& id, const Put& put,
+                  Instant until = Instant::max()) const;
+  bool may_win(const Put& by, const Put& put) const;
   bool is_purged(const KeyHistory& history, const Put& put) const;
   std::set<PutId> accounted_for(const KeyHistory& history, const Record& visible) const;
   static bool is_made_again(const Put& put);
@@ -223,6 +232,7 @@ class History {
   Duration purged_no_sooner_ = kPurgeAge / 2;
   unsigned copies_lost_ = 0;
   bool falsehood_only_ = false;
+  bool allows_denials_ = false;
   bool expiry_is_excused_ = false;
   Figures figures_;
   std::vector<std::string> violations_;

@@ -39,6 +39,7 @@ kv_sim = executable('kv_sim', files(
     'mishaps.cc',
     'mistakes.cc',
     'nemesis.cc',
+    'operator_chores.cc',
     'overload_trial.cc',
     'purge_judge.cc',
     'recovery_trials.cc',
@@ -49,6 +50,7 @@ kv_sim = executable('kv_sim', files(
     'sim_application.cc',
     'sim_client.cc',
     'sim_cluster.cc',
+    'sim_command.cc',
     'sim_daemon.cc',
     'sim_member.cc',
     'sim_operator.cc',
@@ -83,7 +85,9 @@ foreach row : [
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
     ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 120, 1], ['absences', 1, 4, 40, 30],
     ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],
-    ['redis', 1, 12, 200, 5], ['redis_races', 1, 24, 400, 2], ['redis_caches', 1, 12, 200, 5]]
+    ['redis', 1, 12, 200, 5], ['redis_races', 1, 24, 400, 2], ['redis_caches', 1, 8, 200, 5],
+    ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
+    ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.
@@ -94,6 +98,10 @@ runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 
 foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
+# Few seeds draw these mishaps together.
+runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']],
+  ['removals', 1, 2, 30, 10, ['--world', 'mishaps', '--only', 'keyspace_drop,keyspace_empty,stall,loss']],
+  ['slow-commands', 1, 2, 30, 12, ['--world', 'commands', '--only', 'slow_link,daemon_kill']]]
 # Long runs have applications that are idle for minutes.
 runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],
   ['centres-twice', 51, 1, 3, 5, ['--world', 'centres', '--twice']]]

@@ -252,10 +252,14 @@ void Nemesis::cut_between(const std::vector<SimHost>& here, const std::vector<Si
 
 void Nemesis::kill_daemon() {
   SimMember& member = any_member();
-  const DaemonKind kind = any_daemon();
+  const DaemonKind kind = world_.kills_only_coordinators ? DaemonKind::coordinator : any_daemon();
   if (down_[member.number()] || !member.runs(kind)) return;
   count(FaultClass::daemon_kill);
-  member.kill(kind);
+  if (kind == DaemonKind::coordinator && random_.chance(0.5)) {
+    member.stop_coordinator(between(0ms, 1ms));
+  } else {
+    member.kill(kind);
+  }
   cluster_.scheduler().after(between(10ms, 3s), [this, &member, alive = alive_] {
     if (*alive) start_or_replace(member);
   });
@@ -574,7 +578,7 @@ void Nemesis::rot_a_block(SimMember& member) {
   std::vector<std::string> tables;
   const DiskImage image = member.disk().snapshot();
   for (const std::string& path : image.paths())
-    if (path.ends_with(".sst")) tables.push_back(path);
+    if (path.ends_with(world_.rots_logs ? ".log" : ".sst")) tables.push_back(path);
   if (tables.empty()) return;
   const std::string& path = tables[random_.below(tables.size())];
   const uint64_t size = image.bytes(*image.find(path)).size();
@@ -583,6 +587,8 @@ void Nemesis::rot_a_block(SimMember& member) {
   rotten_ = &member;
   member.disk().rot(path, offset, static_cast<unsigned>(random_.below(8)));
   cluster_.trace().info("rot", {{"member", member.number()}, {"path", path}, {"offset", offset}});
+  // Only a start reads the log. kv does not promise to notice a loss of the last two seconds.
+  if (world_.rots_logs) restart_later(member, 2500ms);
 }
 
 /// A call fails once, most often a sync; daemons that write nothing more are started again by their

@@ -17,7 +17,7 @@ std::string entry_name(size_t tag, size_t entry) {
 }  // namespace
 
 RedisOutcome RedisCacheWorkload::check_outcome(const redis::Reply& reply) {
-  const RedisOutcome outcome = outcome_of(reply);
+  const RedisOutcome outcome = outcome_of(reply, history_.allows_denials());
   if (outcome == RedisOutcome::unexpected) history_.violation("a cache has replied " + reply.text);
   if (outcome == RedisOutcome::done) history_.checked_redis(1);
   return outcome;
@@ -25,11 +25,11 @@ RedisOutcome RedisCacheWorkload::check_outcome(const redis::Reply& reply) {
 
 /// Clients move on to a new tag now and then. Otherwise a later flush would hide a faulty one.
 RedisPipeline RedisCacheWorkload::next(Instant now) {
-  if (random_.chance(0.004)) tags_.emplace_back();
-  const size_t tag = tags_.size() - (random_.chance(0.9) ? 1 : 2);
+  if (random_.chance(0.004)) ++tags_;
+  const size_t tag = tags_ - (random_.chance(0.9) ? 1 : 2);
   const std::string entry = entry_name(tag, random_.below(kEntriesOfTag));
   const double kind = random_.unit();
-  return kind < 0.55 ? store(tag, entry, now) : kind < 0.9 ? read(tag, entry) : flush(tag, now);
+  return kind < 0.55 ? store(tag, entry, now) : kind < 0.8 ? read(entry) : flush(tag, now);
 }
 
 RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry, Instant now) {
@@ -44,7 +44,7 @@ RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry, In
         {"eval", "redis.call('set', KEYS[1], ARGV[1]) return redis.call('sadd', KEYS[2], KEYS[1])",
          "2", entry, tag_name(tag), value}};
   pipeline.on_replies = [this, &store, now](const std::vector<TimedReply>& replies) {
-    const auto& [reply, at] = replies.back();
+    const auto& [reply, at, may_be_split] = replies.back();
     const RedisOutcome outcome = check_outcome(reply.items.empty() ? reply : reply.items[0]);
     if (outcome == RedisOutcome::done) {
       store.ended = std::min(store.ended, at);
@@ -58,11 +58,11 @@ RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry, In
   return pipeline;
 }
 
-RedisPipeline RedisCacheWorkload::read(size_t tag, const std::string& entry) {
-  const auto on_replies = [this, entry, flushed_before = tags_[tag].flushed_before,
+RedisPipeline RedisCacheWorkload::read(const std::string& entry) {
+  const auto on_replies = [this, entry, flushed_before = flushed_before_[entry],
                            replaced_before =
                                replaced_before_[entry]](const std::vector<TimedReply>& replies) {
-    const auto& [reply, at] = replies[0];
+    const auto& [reply, at, may_be_split] = replies[0];
     if (check_outcome(reply) != RedisOutcome::done || reply.kind == redis::Reply::Kind::null)
       return RedisPipeline();
     const auto index = static_cast<size_t>(redis::parse_integer(reply.text).value_or(-1));
@@ -80,25 +80,40 @@ RedisPipeline RedisCacheWorkload::read(size_t tag, const std::string& entry) {
   return {{{"get", entry}}, on_replies};
 }
 
-/// Flushes the tag, or only looks whether it is empty.
+/// Flushes the tag, or only lists it.
 RedisPipeline RedisCacheWorkload::flush(size_t tag, Instant now) {
-  RedisPipeline pipeline{{{"scard", tag_name(tag)}}};
-  if (random_.chance(0.25))
+  RedisPipeline pipeline{{{"smembers", tag_name(tag)}}};
+  if (random_.chance(0.1))
     pipeline.commands[0] = {"eval",
                             "for _, entry in ipairs(redis.call('smembers', KEYS[1])) do "
                             "redis.call('del', entry) end redis.call('del', KEYS[1]) return 0",
                             "1", tag_name(tag)};
   pipeline.on_replies = [this, tag, now](const std::vector<TimedReply>& replies) {
-    if (check_outcome(replies[0].reply) == RedisOutcome::done && replies[0].reply.number == 0)
-      tags_[tag].flushed_before = std::max(tags_[tag].flushed_before, now);
-    return RedisPipeline();
+    const RedisOutcome outcome = check_outcome(replies[0].reply);
+    // If no client looks at the tag again, the gateways must finish the flush by themselves.
+    if (outcome == RedisOutcome::unknown && tag + 1 == tags_ && random_.chance(0.5)) tags_ += 2;
+    if (outcome != RedisOutcome::done) return RedisPipeline();
+    return note_members(tag, replies[0].reply.items, now);
   };
   return pipeline;
 }
 
+/// Returns a read of the missing entry that was stored last, because a flush most likely misses it.
+RedisPipeline RedisCacheWorkload::note_members(size_t tag, const std::vector<redis::Reply>& members,
+                                               Instant begun) {
+  std::string latest;
+  for (size_t i = 0; i < kEntriesOfTag; ++i) {
+    const std::string entry = entry_name(tag, i);
+    if (std::ranges::count(members, entry, &redis::Reply::text) > 0) continue;
+    flushed_before_[entry] = std::max(flushed_before_[entry], begun);
+    if (latest.empty() || replaced_before_[entry] > replaced_before_[latest]) latest = entry;
+  }
+  return latest.empty() ? RedisPipeline() : read(latest);
+}
+
 /// SISMEMBER finishes no flush, so this finds those that no gateway has taken over.
 RedisPipeline RedisCacheWorkload::next_final_read() {
-  if (finally_read_ == tags_.size()) return {};
+  if (finally_read_ == tags_) return {};
   RedisPipeline pipeline;
   for (size_t i = 0; i < kEntriesOfTag; ++i) {
     pipeline.commands.push_back({"get", entry_name(finally_read_, i)});

@@ -1,7 +1,8 @@
 // Stores, reads and flushes tagged entries as web frameworks do, and checks the promises of CACHES
 // in kv-redis(8). A tag has more entries than a transaction has keys, so it is flushed in parts.
 //
-// - Once a client has flushed a tag, or has found it empty, nobody reads an entry from before that.
+// - Once a client has flushed a tag, or has not found an entry in it, nobody reads a value of that
+//   entry from before.
 // - Nobody reads an entry that a later store has replaced.
 // - When all is quiet, each entry is in its tag, also if a gateway has died during a flush.
 #pragma once
@@ -29,14 +30,11 @@ class RedisCacheWorkload {
     Instant ended = Instant::max();  ///< The value is known to have been stored by then.
     bool has_failed = false;
   };
-  struct Tag {
-    /// Stores that had ended before this moment were flushed, as a reply has shown.
-    Instant flushed_before{};
-  };
 
   RedisPipeline store(size_t tag, const std::string& entry, Instant now);
-  RedisPipeline read(size_t tag, const std::string& entry);
+  RedisPipeline read(const std::string& entry);
   RedisPipeline flush(size_t tag, Instant now);
+  RedisPipeline note_members(size_t tag, const std::vector<redis::Reply>& members, Instant begun);
   RedisOutcome check_outcome(const redis::Reply& reply);
 
   History& history_;
@@ -44,7 +42,9 @@ class RedisCacheWorkload {
   std::deque<Store> stores_;  // An entry's value is the index here.
   /// By entry: when the latest acknowledged store began.
   std::map<std::string, Instant> replaced_before_;
-  std::deque<Tag> tags_{2};
+  /// By entry: stores that had ended before this moment were flushed, as a reply has shown.
+  std::map<std::string, Instant> flushed_before_;
+  size_t tags_ = 2;
   size_t finally_read_ = 0;
 };
 

@@ -40,6 +40,7 @@ struct RedisStep {
   size_t key = 0, target = 0;
   unsigned element = 0;
   std::optional<uint64_t> result = {};  ///< Empty if the client has not learned it.
+  bool is_listed = false;  ///< A script asks KEYS whether a key that it has just written exists.
 
   bool has_target() const { return verb == Verb::move || verb == Verb::copy; }
   bool writes() const { return verb >= Verb::expire; }

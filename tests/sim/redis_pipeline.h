@@ -16,6 +16,8 @@ namespace kv {
 struct TimedReply {
   redis::Reply reply;
   Instant at{};
+  /// The gateway has counted a MULTI or MSET as too large to be atomic since the command was sent.
+  bool may_be_split = false;
 };
 
 /// Commands that are sent together on one connection.
@@ -34,9 +36,15 @@ inline bool has_small_transactions() {
 /// The outcome of a command, as the section ERRORS of kv-redis(8) defines it.
 enum class RedisOutcome : uint8_t { done, not_done, unknown, unexpected };
 
-inline RedisOutcome outcome_of(const redis::Reply& reply) {
+/// `has_limits`: the scenario restricts the keyspace, the size of values or the gateway's memory.
+inline RedisOutcome outcome_of(const redis::Reply& reply, bool has_limits) {
   if (!reply.is_error()) return RedisOutcome::done;
   if (reply.text.starts_with("UNKNOWN ")) return RedisOutcome::unknown;
+  if (has_limits && reply.text.starts_with("LIMIT the command was carried out"))
+    return RedisOutcome::unknown;
+  if (has_limits && (reply.text.starts_with("OOM ") || reply.text.starts_with("NOPERM ") ||
+                     redis::is_size_error(reply) || redis::limit_of(reply) == redis::Limit::memory))
+    return RedisOutcome::not_done;
   if (redis::limit_of(reply) == redis::Limit::transaction_bytes && has_small_transactions())
     return RedisOutcome::not_done;
   return reply.text.starts_with("TRYAGAIN ") || reply.text.starts_with("UNAVAILABLE ")

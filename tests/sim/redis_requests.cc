@@ -54,7 +54,7 @@ redis::Arguments RedisKeys::command(const RedisStep& step) const {
     case count:
       return {counts, key};
     case exists:
-      return {"exists", key};
+      return {step.is_listed ? "keys" : "exists", key};
     case has_ttl:
       return {"pttl", key};
     case expire:
@@ -109,6 +109,7 @@ redis::Arguments RedisKeys::script(std::span<const RedisStep> steps, unsigned de
 std::optional<uint64_t> RedisKeys::result(const RedisStep& step, const redis::Reply& reply) const {
   using enum RedisStep::Verb;
   const bool is_string = types.at(step.key) == RedisType::string;
+  if (step.is_listed) return reply.items.size();
   if (step.verb == read) {
     const bool fits = is_string ? reply.kind == ReplyKind::bulk || reply.kind == ReplyKind::null
                                 : reply.kind == ReplyKind::array;

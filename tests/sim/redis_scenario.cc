@@ -44,6 +44,7 @@ struct RedisClient {
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader{nullptr, redisReaderFree};
   RedisPipeline pipeline = {};
   std::vector<TimedReply> replies = {};
+  uint64_t splits_before = 0;  ///< SimGateway::splits() when the pipeline was sent.
 
   bool is_idle() const { return pipeline.commands.empty(); }
   bool has_all_replies() const { return replies.size() == pipeline.commands.size(); }
@@ -82,8 +83,11 @@ class RedisScenario::Impl {
 
   SimCluster& cluster_;
   Random random_;
+  const bool has_faults_;
   const SimGatewayOptions settings_;
   const Duration pause_max_, strike_pause_max_;
+  /// A write confirms the reads of its batch, so stale ones show at a gateway that seldom writes.
+  const double first_write_factor_ = random_.chance(0.5) ? 0.3 : 1;
   RedisWorkload workload_;
   std::optional<RedisCacheWorkload> cache_workload_;
   std::deque<RedisClient> clients_;
@@ -94,6 +98,7 @@ class RedisScenario::Impl {
 RedisScenario::Impl::Impl(SimCluster& cluster, const Options& options)
     : cluster_(cluster),
       random_(options.seed),
+      has_faults_(options.has_faults),
       settings_(draw_settings(options.cache_share)),
       pause_max_(random_.chance(0.5) ? 10ms : 30ms),
       strike_pause_max_(random_.chance(0.5) ? 1s : 5s),
@@ -107,8 +112,7 @@ RedisScenario::Impl::Impl(SimCluster& cluster, const Options& options)
     cache_workload_.emplace(cluster.history(), random_.next());
   for (size_t i = 0; i < gateways_.size(); ++i) start_gateway(i);
   for (RedisClient& client : clients_) begin_later(client);
-  if (options.has_faults)
-    cluster_.scheduler().after(below(strike_pause_max_), [this] { strike(); });
+  if (has_faults_) cluster_.scheduler().after(below(strike_pause_max_), [this] { strike(); });
 }
 
 SimGatewayOptions RedisScenario::Impl::draw_settings(double cache_share) {
@@ -119,9 +123,10 @@ SimGatewayOptions RedisScenario::Impl::draw_settings(double cache_share) {
   settings.gateway.memory_bytes_max =
       random_.chance(0.6) ? 256U << 20 : (256U << 10) << random_.below(3);
   settings.is_always_atomic = random_.chance(0.15);
-  for (auto* shares : {&options.delayed_requests, &options.delayed_replies})
-    for (double& share : *shares) share = std::array{0.0, 0.05, 0.8}.at(random_.below(3));
-  options.delay_max = random_.chance(0.5) ? 10ms : 40ms;
+  if (cluster_.history().allows_denials() && random_.chance(0.7)) {
+    settings.value_bytes_max = 2048U << random_.below(2);
+    settings.gateway.memory_bytes_max = (32U << 10) << random_.below(3);
+  }
   if (random_.chance(0.3)) options.window = 1 + random_.below(4);
   if (random_.chance(cache_share)) {
     settings.caches = settings.databases;
@@ -149,8 +154,22 @@ std::string RedisScenario::Impl::shape() const {
 // Gateways.
 
 void RedisScenario::Impl::start_gateway(size_t index) {
-  gateways_[index] = std::make_unique<SimGateway>(
-      cluster_, kFirstGatewayHost + static_cast<SimHost>(index), random_.next(), settings_);
+  SimGatewayOptions options = settings_;
+  // Many races need one gateway to finish a write while another waits for a single reply.
+  if (index == 0 || random_.chance(0.3))
+    for (auto* shares : {&options.delayed_requests, &options.delayed_replies})
+      for (double& share : *shares) share = std::array{0.0, 0.05, 0.8}.at(random_.below(3));
+  options.delay_max = random_.chance(0.3) ? 10ms : 40ms;
+  if (random_.chance(0.2)) options.lacks_time_until = now() + below(300ms);
+  options.on_flush_commit = [this, index] {
+    if (!has_faults_ || !random_.chance(0.3)) return;
+    cluster_.scheduler().after(below(5ms), [this, index] {
+      if (gateways_[index] != nullptr && !is_finished_) kill_gateway(index);
+    });
+  };
+  gateways_[index] =
+      std::make_unique<SimGateway>(cluster_, kFirstGatewayHost + static_cast<SimHost>(index),
+                                   random_.next(), std::move(options));
 }
 
 void RedisScenario::Impl::strike() {
@@ -191,8 +210,10 @@ void RedisScenario::Impl::begin_later(RedisClient& client) {
   cluster_.scheduler().after(below(pause_max_), [this, &client] {
     if (is_finished_) return;
     if (!connect(client)) return begin_later(client);
-    RedisPipeline pipeline = cache_workload_ && random_.chance(0.8) ? cache_workload_->next(now())
-                                                                    : workload_.next(now());
+    RedisPipeline pipeline =
+        cache_workload_ && random_.chance(0.8)
+            ? cache_workload_->next(now())
+            : workload_.next(now(), client.gateway == 0 ? first_write_factor_ : 1);
     pipeline.commands.empty() ? begin_later(client) : send(client, std::move(pipeline));
   });
 }
@@ -211,8 +232,9 @@ bool RedisScenario::Impl::connect(RedisClient& client) {
 void RedisScenario::Impl::disconnect(RedisClient& client) {
   if (client.connection != 0) gateways_[client.gateway]->close(std::exchange(client.connection, 0));
   if (client.has_all_replies()) return;
-  client.replies.resize(client.pipeline.commands.size(),
-                        {redis::Reply::error("UNKNOWN the connection has broken"), now()});
+  client.replies.resize(
+      client.pipeline.commands.size(),
+      {redis::Reply::error("UNKNOWN the connection has broken"), now(), has_small_transactions()});
   end_pipeline_later(client);
 }
 
@@ -225,6 +247,7 @@ void RedisScenario::Impl::send(RedisClient& client, RedisPipeline pipeline) {
     for (const std::string& word : command) words.items.push_back(redis::Reply::bulk(word));
     redis::append_reply(bytes, words, false);
   }
+  client.splits_before = gateways_[client.gateway]->splits();
   gateways_[client.gateway]->write(client.connection, bytes);
 }
 
@@ -235,7 +258,9 @@ void RedisScenario::Impl::receive(RedisClient& client, BytesView bytes) {
     KV_ASSERT(redisReaderGetReply(client.reader.get(), &parsed) == REDIS_OK);
     if (parsed == nullptr) return;
     KV_ASSERT(!client.has_all_replies());
-    client.replies.push_back({reply_from(*static_cast<redisReply*>(parsed)), now()});
+    const bool may_be_split =
+        has_small_transactions() && gateways_[client.gateway]->splits() != client.splits_before;
+    client.replies.push_back({reply_from(*static_cast<redisReply*>(parsed)), now(), may_be_split});
     freeReplyObject(parsed);
     if (client.has_all_replies()) end_pipeline_later(client);
   }

@@ -31,21 +31,33 @@ RedisWorkload::Group& RedisWorkload::new_group() {
   RedisKeys keys{std::string(kPrefix) + std::to_string(groups_.size()) + ":"};
   for (RedisType& type : keys.types) type = static_cast<RedisType>(random_.below(5));
   keys.types[1] = keys.types[0];
-  keys.padding = random_.chance(0.2) ? random_.below(1000) : 0;
+  keys.padding = random_.chance(history_.allows_denials() ? 0.6 : 0.2) ? random_.below(1000) : 0;
   const bool expires = random_.chance(0.1);
   if (expires) keys.ttl = 1ms * static_cast<int>(1 + random_.below(100));
   Group& group = groups_.emplace_back(Group{.keys = std::move(keys), .expires = expires});
   group.writes = 0.2 + 0.6 * random_.unit();
-  for (double* share : {&group.scripts, &group.multis, &group.watches, &group.ttls})
-    *share = std::array{0.0, 0.1, 0.5}.at(random_.below(3));
   group.busiest = random_.unit();
+  // Other kinds of commands break up many races, so half of the groups have only one or two kinds.
+  if (const double mix = random_.unit(); mix < 0.5) {
+    for (double* share : {&group.scripts, &group.multis, &group.watches, &group.ttls, &group.pairs})
+      *share = std::array{0.0, 0.1, 0.5}.at(random_.below(3));
+  } else if (mix < 0.7) {
+    group.scripts = 0.8;
+    group.ttls = 0.5;
+  } else if (mix < 0.85) {
+    group.pairs = 1;
+  }
   return group;
 }
 
-size_t RedisWorkload::Request::operations() const {
+size_t RedisWorkload::Request::key_count() const {
   unsigned keys = 0;
   for (const Part& part : parts) keys |= keys_of(part.steps);
-  return is_atomic ? 1 : static_cast<size_t>(std::popcount(keys));
+  return static_cast<size_t>(std::popcount(keys));
+}
+
+size_t RedisWorkload::Request::operations() const {
+  return is_atomic || (is_atomic_unless_split && !has_small_transactions()) ? 1 : key_count();
 }
 
 /// `among` has a bit for each key that may be drawn. Keys 0 and 1 are the busiest.
@@ -61,7 +73,8 @@ RedisStep RedisWorkload::draw_step(Group& group, unsigned among, bool may_write)
   RedisStep step{.key = draw_key(group, among)};
   const RedisType type = group.keys.types.at(step.key);
   const double kind = random_.unit();
-  if (!may_write || !random_.chance(group.writes) || group.elements == kRedisElementsMax) {
+  if (!may_write || !random_.chance(group.writes * write_factor_) ||
+      group.elements == kRedisElementsMax) {
     constexpr std::array kOthers = {StepVerb::count, StepVerb::exists, StepVerb::has_ttl};
     step.verb = kind < 0.7 ? StepVerb::read : kOthers.at(random_.below(kOthers.size()));
     return step;
@@ -94,6 +107,10 @@ RedisWorkload::Request::Part RedisWorkload::draw_part(Group& group, unsigned amo
   const bool may_write = !is_script || random_.chance(0.6);
   for (uint64_t left = is_script ? 1 + random_.below(3) : 1; left > 0; --left)
     part.steps.push_back(draw_step(group, among, may_write));
+  const RedisStep last = part.steps.back();
+  if (is_script && atomicity_.has_transactions && random_.chance(0.2) &&
+      (last.verb == StepVerb::insert || last.verb == StepVerb::append))
+    part.steps.push_back({.verb = StepVerb::exists, .key = last.key, .is_listed = true});
   return part;
 }
 
@@ -109,6 +126,7 @@ redis::Arguments RedisWorkload::command_of(const Group& group, const Request::Pa
 void RedisWorkload::add_request(Batch* batch) {
   if (random_.chance(0.05)) return add_each_key(batch);
   if (random_.chance(0.02)) return add_listing(batch);
+  if (atomicity_.has_transactions && random_.chance(batch->group->pairs)) return add_pair(batch);
   if (random_.chance(batch->group->ttls) && !batch->group->expires) return add_with_ttl(batch);
   if (random_.chance(batch->group->multis)) return add_multi(batch, kAllKeys, {});
   const bool is_script = random_.chance(batch->group->scripts);
@@ -123,10 +141,8 @@ void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisSte
   if ((atomicity_.is_always_atomic && !atomicity_.has_transactions) || random_.chance(0.3))
     among = 1U << draw_key(*batch->group, among);
   Request request{Request::Form::multi};
-  // One that exceeds the size of a transaction is split.
-  request.is_atomic =
-      !watched.empty() || atomicity_.is_always_atomic ||
-      (atomicity_.has_transactions && atomicity_.has_atomic_multi && !has_small_transactions());
+  request.is_atomic = !watched.empty() || atomicity_.is_always_atomic;
+  request.is_atomic_unless_split = atomicity_.has_transactions && atomicity_.has_atomic_multi;
   request.watched = std::move(watched);
   batch->commands.push_back({"multi"});
   for (uint64_t left = 1 + random_.below(3); left > 0; --left) {
@@ -138,6 +154,21 @@ void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisSte
   request.reply_index = batch->commands.size();
   batch->commands.push_back({"exec"});
   batch->requests.push_back(std::move(request));
+}
+
+/// Adds a MULTI on keys 0 and 1. Those on the very same keys share a transaction.
+void RedisWorkload::add_pair(Batch* batch) {
+  Group& group = *batch->group;
+  const bool may_write = random_.chance(0.3);
+  const RedisStep first = draw_step(group, 1, may_write), second = draw_step(group, 2, may_write);
+  batch->commands.insert(
+      batch->commands.end(),
+      {{"multi"}, group.keys.command(first), group.keys.command(second), {"exec"}});
+  batch->requests.push_back({.form = Request::Form::multi,
+                             .parts = {{{first}}, {{second}}},
+                             .is_atomic = atomicity_.is_always_atomic,
+                             .reply_index = batch->commands.size() - 1,
+                             .is_atomic_unless_split = atomicity_.has_atomic_multi});
 }
 
 /// Applications often renew a key's ttl with each command.
@@ -169,9 +200,9 @@ void RedisWorkload::add_each_key(Batch* batch) {
   }
   if (atomicity_.is_always_atomic && !atomicity_.has_transactions) keys.resize(1);
   Request request{Request::Form::each_key};
-  request.is_atomic =
-      atomicity_.is_always_atomic || (verb == StepVerb::replace && atomicity_.has_transactions &&
-                                      atomicity_.has_atomic_multi && !has_small_transactions());
+  request.is_atomic = atomicity_.is_always_atomic;
+  request.is_atomic_unless_split =
+      verb == StepVerb::replace && atomicity_.has_transactions && atomicity_.has_atomic_multi;
   request.reply_index = batch->commands.size();
   redis::Arguments& command = batch->commands.emplace_back();
   command.emplace_back(verb == StepVerb::read ? "mget" : verb == StepVerb::erase ? "del" : "mset");
@@ -229,7 +260,8 @@ RedisPipeline RedisWorkload::watch(Batch batch) {
   });
 }
 
-RedisPipeline RedisWorkload::next(Instant now) {
+RedisPipeline RedisWorkload::next(Instant now, double write_factor) {
+  write_factor_ = write_factor;
   Group*& group = active_.at(random_.chance(0.8) ? 0 : 1);
   if (group->elements == kRedisElementsMax || group->history.unknown() >= kUnknownMax ||
       group->history.size() >= kGroupOperationsMax)
@@ -296,7 +328,7 @@ void RedisWorkload::unexpected(const Group& group, const redis::Reply& reply) {
 /// Sets the results of the part's steps if it was carried out.
 RedisOutcome RedisWorkload::take_reply(const Group& group, Request::Part& part,
                                        const redis::Reply& reply) {
-  RedisOutcome outcome = outcome_of(reply);
+  RedisOutcome outcome = outcome_of(reply, history_.allows_denials());
   if (outcome == RedisOutcome::done && part.is_script && reply.items.size() != part.steps.size())
     outcome = RedisOutcome::unexpected;
   for (size_t i = 0; outcome == RedisOutcome::done && i < part.steps.size(); ++i) {
@@ -318,6 +350,7 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
                          (request.form == Request::Form::each_key && first == StepVerb::read);
   if (has_items && !reply.is_error() && reply.items.size() != request.parts.size())
     return unexpected(group, reply);
+  if (request.is_atomic_unless_split && !timed.may_be_split) request.is_atomic = true;
   // The parts that take effect together must have the same outcome. An atomic request has one unit.
   std::map<size_t, std::pair<RedisOutcome, RedisOperation>> units;
   for (size_t i = 0; i < request.parts.size(); ++i) {
@@ -332,6 +365,10 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
                reply.is_error()) {  // DEL replies with a sum, which says nothing about one key.
       outcome = take_reply(group, part, has_items && !reply.is_error() ? reply.items[i] : reply);
     }
+    // Unless a MULTI is atomic on several keys, a value that is too large fails only its command.
+    if (has_items && !reply.is_error() && redis::is_size_error(reply.items[i]) &&
+        (!request.is_atomic || request.key_count() == 1))
+      continue;
     const Instant ended = outcome == RedisOutcome::done ? timed.at : Instant::max();
     auto& [first_outcome, operation] =
         units

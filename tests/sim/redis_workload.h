@@ -29,8 +29,9 @@ class RedisWorkload {
   /// Violations go to `history`.
   RedisWorkload(History& history, const RedisAtomicity& atomicity, uint64_t seed);
 
-  /// Returns an empty pipeline while too many commands are in flight.
-  RedisPipeline next(Instant now);
+  /// Returns an empty pipeline while too many commands are in flight. `write_factor` scales the
+  /// share of writes.
+  RedisPipeline next(Instant now, double write_factor);
   /// Returns a pipeline that reads a group for the last time, or an empty one if all are read.
   RedisPipeline next_final_read(Instant now);
   /// Returns the keys that those reads have found.
@@ -46,7 +47,7 @@ class RedisWorkload {
     bool expires = false;
     Instant last_used{};
     // Each group has a mix of its own, because some races need much of one thing.
-    double writes = 0, scripts = 0, multis = 0, watches = 0, ttls = 0, busiest = 0;
+    double writes = 0, scripts = 0, multis = 0, watches = 0, ttls = 0, pairs = 0, busiest = 0;
   };
   /// A command, a script, or MULTI with its commands and EXEC.
   struct Request {
@@ -61,7 +62,9 @@ class RedisWorkload {
     bool is_atomic = true;                ///< If not, it is atomic for each key.
     std::vector<RedisStep> watched = {};  ///< The reads that followed its WATCH.
     size_t reply_index = 0;
+    bool is_atomic_unless_split = false;
 
+    size_t key_count() const;
     size_t operations() const;
   };
   struct Batch {
@@ -78,6 +81,7 @@ class RedisWorkload {
   redis::Arguments command_of(const Group& group, const Request::Part& part);
   void add_request(Batch* batch);
   void add_multi(Batch* batch, unsigned among, std::vector<RedisStep> watched);
+  void add_pair(Batch* batch);
   void add_with_ttl(Batch* batch);
   void add_each_key(Batch* batch);
   void add_listing(Batch* batch);
@@ -95,6 +99,7 @@ class RedisWorkload {
   Random random_;
   std::deque<Group> groups_;
   std::array<Group*, 2> active_{};
+  double write_factor_ = 1;  // That of the latest pipeline.
   uint64_t pipelines_ = 0;
   size_t finally_read_ = 0;
   std::set<std::string> final_keys_;

@@ -18,7 +18,7 @@ SimApplication::SimApplication(SimCluster& cluster, const SimApplicationOptions&
       options_(options),
       random_(options.seed),
       process_(cluster.network(), options.host, ""),
-      sockets_(cluster, options.host,
+      sockets_(cluster, options.host, options.sockets,
                {[this] { process_.in_turn([] {}); },
                 [this](MemberNumber to, const Frame& frame) { on_written(to, frame); },
                 [this](MemberNumber from, const Frame& frame) { on_read(from, frame); }}),
@@ -32,6 +32,7 @@ ClientOptions SimApplication::client_options() {
     options.endpoints.push_back(
         cluster_.members().at(member - 1u)->info().endpoint(DaemonKind::coordinator));
   options.routing.enabled = options_.routes;
+  options.pauses_timeouts_between_turns = options_.pauses_timeouts;
   options.network = &sockets_;
   return options;
 }
@@ -47,12 +48,16 @@ void SimApplication::end_of_turn(Instant now) {
   if (!takes_turns()) return;
   on_turn();
   client_.flush();
+  finish_poll();
+  advance(now);
+  client_.flush();
+}
+
+void SimApplication::finish_poll() {
   std::vector<pollfd> polled;
   client_.add_awaited(&polled);
   sockets_.poll(polled);
   client_.turn_after_poll(polled);
-  advance(now);
-  client_.flush();
 }
 
 // --- SimWriter ----------------------------------------------------------------------------------
@@ -109,7 +114,9 @@ void SimWriter::begin_any(Instant now) {
     quorum = keyspace.r_quorum ? Quorum::each : Quorum::all;
   if (random().chance(0.5)) return put(keyspace, quorum, now);
   const SimHost other = writers_[random().below(writers_.size())];
-  get(keyspace, random().chance(0.7) ? options().host : other, quorum);
+  const SimHost writer = random().chance(0.7) ? options().host : other;
+  const bool scans = keyspace.r_quorum && random().chance(quorum == Quorum::each ? 0.5 : 0.1);
+  scans ? scan(keyspace, writer, quorum) : get(keyspace, writer, quorum);
 }
 
 /// A put that ends as unknown and is applied late cannot replace a later one, as it has a context.
@@ -156,6 +163,25 @@ void SimWriter::get(const Keyspace& keyspace, SimHost writer, Quorum quorum) {
       contexts_[key] = done.record.context;
       checker_.saw_get({&keyspace, key, quorum, *centre}, begun, done.record);
     }
+    pause();
+  });
+}
+
+/// Its range has one key, which it must show as a get would.
+void SimWriter::scan(const Keyspace& keyspace, SimHost writer, Quorum quorum) {
+  msg::ClientScan scan;
+  scan.time_left = kApplicationTimeout;
+  scan.keyspace = keyspace.name;
+  scan.from = key_name(keyspace.name, writer);
+  scan.to = after_prefix(scan.from);
+  scan.r = static_cast<uint8_t>(quorum);
+  places_.begin(keyspace, quorum);
+  const Instant begun = cluster().scheduler().now();
+  client().start(scan, [this, &keyspace, key = scan.from, quorum, begun](const ClientReply& reply) {
+    const auto& page = std::get<msg::ScanDone>(reply);
+    if (const std::optional<unsigned> centre = places_.end(page.answer))
+      checker_.saw_get({&keyspace, key, quorum, *centre}, begun,
+                       page.records.empty() ? Record() : page.records[0].record);
     pause();
   });
 }

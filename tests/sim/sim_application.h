@@ -23,20 +23,24 @@ struct SimApplicationOptions {
   /// It takes turns all the time, as a gateway does. Otherwise it takes them only during its
   /// requests, as kv::Db does.
   bool is_daemon = false;
+  bool pauses_timeouts = false;  ///< ClientOptions::pauses_timeouts_between_turns.
+  SimSockets::Options sockets;
 };
 
 class SimApplication : public LoopHandler, private Clock {
  public:
   void on_frame(PeerId /*from*/, Frame /*frame*/, Instant /*now*/) final {}
-  Instant next_wake() const final;
+  Instant next_wake() const override;
   void on_tick(Instant /*now*/) final {}
-  void end_of_turn(Instant now) final;
+  void end_of_turn(Instant now) override;
 
  protected:
   SimApplication(SimCluster& cluster, const SimApplicationOptions& options);
 
   /// The subclass calls it once it is constructed.
   void run() { process_.drive(this); }
+  /// Gives the client the turn that follows a poll of its sockets.
+  void finish_poll();
   /// May start requests. It is called before and after each turn of the client.
   virtual void advance(Instant now) = 0;
   virtual Instant own_wake() const = 0;
@@ -89,6 +93,7 @@ class SimWriter final : public SimApplication {
   void begin_any(Instant now);
   void put(const Keyspace& keyspace, Quorum quorum, Instant now);
   void get(const Keyspace& keyspace, SimHost writer, Quorum quorum);
+  void scan(const Keyspace& keyspace, SimHost writer, Quorum quorum);
   void pause();
 
   CentreChecker& checker_;

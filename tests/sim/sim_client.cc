@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/kit/filler.h"
+#include "tests/sim/sim_command.h"
 
 namespace kv {
 
@@ -143,16 +144,17 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
     std::string value =
         key_ + "=" + std::to_string(put.put.client) + "/" + std::to_string(put.put.number) + ":";
     value += filler(random_.below(random_.chance(options_.big_values) ? 4000 : 60));
+    if (options_.huge_values > 0 && random_.chance(options_.huge_values)) value += filler(70'000);
     put.value = SharedBytes(std::move(value));
   }
   // Values whose key a scan must show do not expire either.
   if (number % 2 == 0 && !put.tombstone && random_.chance(options_.expiries))
-    put.ttl = random_.chance(0.5) ? 2s : 30s;
+    put.ttl = random_.chance(0.5) ? 2s : options_.ttl_max;
   put.strict = random_.chance(0.1);
   const unsigned w = quorum(keyspace.w, keyspace, &put.w);
   cluster_.history().begin_put(key_, put,
                                {w, keyspace.n, keyspace.strict || put.strict, keyspace.grows,
-                                keyspace.strict ? keyspace.w : 0},
+                                keyspace.strict ? keyspace.w : 0, keyspace.last_write_wins},
                                now);
   begin(std::move(put), now);
 }
@@ -192,6 +194,13 @@ void SimClient::begin_register(const SimKeyspace& keyspace, unsigned number, Ins
   operation.expected = put.version;
   operation.put = put.put;
   place_ = cluster_.linear_history().begin(key_, operation);
+  // The context of a get stands for the condition that the version is the same.
+  if (put.condition == ConditionKind::version && put.put.number % 2 == 0) {
+    put.mode = PutMode::over_context;
+    put.context = contexts_.at(key_);
+    put.condition = ConditionKind::none;
+    put.version = {};
+  }
   begin(std::move(put), now);
 }
 
@@ -227,7 +236,8 @@ void SimClient::register_over(const ClientReply& reply, Instant now) {
     if (answer == Answer::not_found) return;
     operation.seen = get->record.siblings.at(0).put;
     versions_[key_] = *operation.seen;
-  } else if (get != nullptr || answer == Answer::unavailable) {
+    contexts_[key_] = get->record.context;
+  } else if (get != nullptr || answer == Answer::unavailable || answer == Answer::denied) {
     operation.result = Result::nothing;
   } else if (answer == Answer::ok) {
     operation.result = Result::done;
@@ -278,6 +288,13 @@ void SimClient::begin(ClientMessage message, Instant now) {
       },
       message);
   message_ = message;
+  if (options_.command != nullptr) {
+    awaits_command_ = true;
+    wake_ = Instant::max();
+    return options_.command->start(std::move(message), [this](const ClientReply& reply) {
+      process_.in_turn([this, reply] { over(reply, cluster_.scheduler().now()); });
+    });
+  }
   next_base_ += kIdsPerRequest;
   const ClientRequest::Setting setting{routing_.router_for_request(), next_base_, &random_};
   request_.emplace(ClientRequestSettings{}, setting, std::move(message));
@@ -301,6 +318,7 @@ void SimClient::perform(ClientActions actions, Instant now) {
 
 void SimClient::over(const ClientReply& reply, Instant now) {
   request_.reset();
+  awaits_command_ = false;
   wake_ = Instant::max();
   if (options_.only_pauses) {
     if (const std::string change = change_in(reply); !change.empty())
@@ -317,7 +335,7 @@ void SimClient::over(const ClientReply& reply, Instant now) {
   } else {
     scan_page_over(std::get<msg::ScanDone>(reply), now);
   }
-  if (!request_) pause(now);
+  if (idle()) pause(now);
 }
 
 void SimClient::put_over(const msg::PutDone& done, Instant now) {

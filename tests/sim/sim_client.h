@@ -21,6 +21,8 @@
 
 namespace kv {
 
+class SimCommand;
+
 struct SimClientOptions {
   uint64_t seed = 1;
   SimHost host = 0;
@@ -38,6 +40,9 @@ struct SimClientOptions {
   std::string keyspace = {};                    ///< To which most requests go.
   TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.
   bool routes = false;                          ///< It learns the ring (sim_routing.h).
+  double huge_values = 0;                       ///< The share of values that have over 64 KiB.
+  Duration ttl_max = 30s;
+  SimCommand* command = nullptr;  ///< If set, its Client carries the requests.
 };
 
 class SimClient final : public LoopHandler {
@@ -47,7 +52,7 @@ class SimClient final : public LoopHandler {
   /// Begins requests until finish().
   void run();
   void finish() { running_ = false; }
-  bool idle() const { return !request_; }
+  bool idle() const { return !request_ && !awaits_command_; }
   /// Reads a key from all its slots, once idle.
   void read_all(const SimKeyspace& keyspace, const std::string& key);
   void read_register(const SimKeyspace& keyspace, const std::string& key);
@@ -103,6 +108,7 @@ class SimClient final : public LoopHandler {
   Instant wake_ = Instant::max();
 
   std::optional<ClientRequest> request_;
+  bool awaits_command_ = false;
   ClientMessage message_;
   std::string key_;
   History::StrictGet strict_get_;  // n is 0 unless the get is strict.

@@ -156,6 +156,7 @@ void SimCluster::make_members(const SimClusterOptions& options) {
     }
     // With little patience, many attempts are aborted.
     if (options.transactions && options.seed % 4 != 0) world.patience = 200ms;
+    world.has_small_budgets = options.has_small_budgets;
     if (options.full_reserve) world.disk_reserve_bytes = 4 * world.engine.log_segment_bytes;
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)
@@ -446,6 +447,8 @@ FirstMapOptions SimCluster::first_map_options() {
   options.cluster = {random_.next(), random_.next()};
   options.partitions = options_.partitions;
   options.keyspaces = {{"default"}, {"strict", {}, {}, {}, true}, {"one", {}, 1, 1, false}};
+  for (WantedKeyspace& keyspace : options.keyspaces)
+    keyspace.last_write_wins = options_.last_write_wins;
   if (options_.registers) {
     WantedKeyspace registers;
     registers.name = "cp";
@@ -490,6 +493,7 @@ Status SimCluster::form() {
     if (keyspace.r_quorum) continue;
     keyspaces_.push_back({keyspace.name, map_.placement(keyspace.placement)->n, keyspace.r,
                           keyspace.w, keyspace.strict, keyspace.kind == KeyspaceKind::cp});
+    keyspaces_.back().last_write_wins = keyspace.record_kind() == RecordKind::last_write_wins;
   }
   for (SimKeyspace& keyspace : keyspaces_) keyspace.grouped = options_.grouped;
   if (options_.grows) {

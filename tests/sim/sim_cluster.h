@@ -45,6 +45,8 @@ struct SimClusterOptions {
   bool full_reserve = false;  ///< The disk reserve is as many log segments as in a real kv-node.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
   bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.
+  bool last_write_wins = false;    ///< As SimWorld says.
+  bool has_small_budgets = false;  ///< The same.
 };
 
 /// What a client needs to know of a keyspace.
@@ -56,6 +58,7 @@ struct SimKeyspace {
   bool lone = false;   ///< A strict keyspace with one copy.
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
   bool grouped = false;
+  bool last_write_wins = false;
   unsigned generation = 1;  ///< The first digit of its keys' numbers.
 };
 

@@ -79,6 +79,12 @@ Status SimDaemon::open_node(const SimDaemonWorld& world) {
   settings.replica.purge_dead_min = 1;
   settings.replica.change_ring_keys = 48;
   settings.replica.copied_table_keys = 6;
+  if (world.has_small_budgets) {
+    settings.replica.hint_bytes_max = 4000;
+    settings.replica.waiting_bytes_max = 500;
+    settings.replica.parked_steps_max = 2;
+    settings.replica.siblings_max = 3;
+  }
   if (world.hasty_purges) settings.replica.clock_pairs_max = kHastyClockPairsMax;
   KV_ASSIGN(node_,
             NodeService::open(environment_, process_, *directory_, *engine_, world.self, settings));

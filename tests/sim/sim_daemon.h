@@ -37,6 +37,7 @@ struct SimDaemonWorld {
   SimHost host = self.number;  ///< A copy of a member has another one.
   uint64_t disk_reserve_bytes = 8u << 10;
   Duration patience = limits::patience_default;
+  bool has_small_budgets = false;  ///< As SimWorld says.
 };
 
 class SimDaemon {
@@ -51,6 +52,8 @@ class SimDaemon {
   Engine* engine() { return engine_.get(); }
   /// Null unless it is of that kind.
   const GossipService* gossip() const { return gossip_; }
+  /// Null unless it is of that kind.
+  CoordinatorService* coordinator() { return dynamic_cast<CoordinatorService*>(other_.get()); }
   /// Of a daemon that keeps a store.
   uint64_t store_id() const { return directory_->store_id(); }
   SimProcess& process() { return process_; }

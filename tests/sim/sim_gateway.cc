@@ -90,8 +90,17 @@ void SimGateway::send(ClientMessage request, std::function<void(ClientReply)> do
     after_delay(options_.delayed_replies.at(kind),
                 [done, reply = std::move(reply)] { done(reply); });
   };
-  after_delay(options_.delayed_requests.at(kind),
-              [this, number, request = std::move(request)] { start(number, request); });
+  after_delay(options_.delayed_requests.at(kind), [this, number, request = std::move(request)] {
+    const auto* txn = std::get_if<msg::ClientTxn>(&request);
+    if (txn != nullptr && txn->keys.back().key.view().starts_with(redis::kFlushKeyPrefix))
+      options_.on_flush_commit();
+    start(number, request);
+  });
+}
+
+WallTime SimGateway::wall() {
+  const Instant now = cluster().scheduler().now();
+  return now < options_.lacks_time_until ? WallTime() : true_wall_time(now);
 }
 
 Instant SimGateway::now() {

@@ -27,6 +27,9 @@ struct SimGatewayOptions {
   std::array<double, std::variant_size_v<ClientMessage>> delayed_requests = {},
                                                          delayed_replies = {};
   Duration delay_max = 20ms;
+  Instant lacks_time_until{};  ///< The cluster's time is disputed until then.
+  /// It is called when the commit of a flush in parts leaves. It must not call the gateway.
+  std::function<void()> on_flush_commit = [] {};
 };
 
 class SimGateway final : public SimRequester, ClusterLink {
@@ -44,6 +47,8 @@ class SimGateway final : public SimRequester, ClusterLink {
   void pause(Duration limit) { stall(limit); }
   /// Returns true if it has no command under way, and holds no memory for one.
   bool is_idle() const;
+  /// Counts the MULTIs and MSETs that were too large to be atomic.
+  uint64_t splits() const { return shared_.counters.not_atomic_too_large; }
 
  private:
   struct Connection {
@@ -62,7 +67,7 @@ class SimGateway final : public SimRequester, ClusterLink {
   }
   Instant now() override;
   Duration processor_time() override { return {}; }
-  WallTime wall() override { return true_wall_time(cluster().scheduler().now()); }
+  WallTime wall() override;
 
   const SimGatewayOptions options_;
   const uint64_t client_id_;

@@ -69,6 +69,16 @@ void SimMember::stop_cleanly(std::function<void()> stopped) {
   });
 }
 
+void SimMember::stop_coordinator(Duration grace) {
+  SimDaemon* const stopping = daemon(DaemonKind::coordinator);
+  stopping->coordinator()->take_no_more();
+  stopping->environment().post(grace, [stopping] {
+    stopping->process().in_turn([stopping] { stopping->coordinator()->abandon_all(); });
+  });
+  // The frames of a process that has ended would be lost.
+  stopping->environment().post(grace + 1ms, [this] { kill(DaemonKind::coordinator); });
+}
+
 void SimMember::lose_power(CrashPolicy policy) {
   kill_all();
   world_.log.info("power_lost", {{"member", number()}, {"policy", to_string(policy)}});

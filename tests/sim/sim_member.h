@@ -38,6 +38,9 @@ class SimMember {
   bool runs_all() const;
   /// Stops kv-node as SIGTERM does, then kills all, then calls `stopped`.
   void stop_cleanly(std::function<void()> stopped);
+  /// Stops the coordinator as SIGTERM does, but gives it only `grace` to finish its requests. It
+  /// has ended a millisecond later. REQUIRES: it runs.
+  void stop_coordinator(Duration grace);
 
   /// All processes end, and the disk loses what was not synced, by `policy`.
   void lose_power(CrashPolicy policy);

@@ -12,6 +12,7 @@
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/centre_scenario.h"
 #include "tests/sim/mishaps.h"
+#include "tests/sim/operator_chores.h"
 #include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/redis_scenario.h"
@@ -19,6 +20,7 @@
 #include "tests/sim/sim_backup.h"
 #include "tests/sim/sim_bank.h"
 #include "tests/sim/sim_client.h"
+#include "tests/sim/sim_command.h"
 #include "tests/sim/sim_watcher.h"
 #include "tests/sim/transaction_faults.h"
 
@@ -33,6 +35,7 @@ constexpr Duration kPassingFaultMax = 13s;
 constexpr SimHost kFirstClientHost = 200'000;
 constexpr SimHost kFirstWatcherHost = 300'000;
 constexpr SimHost kBackupHost = 400'000;
+constexpr SimHost kFirstCommandHost = 600'000;
 
 const SimWorld& world_for(const SimRunOptions& options) {
   if (options.world != nullptr) return *options.world;
@@ -94,6 +97,8 @@ class SimRun {
   std::vector<std::unique_ptr<SimTeller>> tellers_;
   std::unique_ptr<SimBackup> backup_;
   std::unique_ptr<RedisScenario> redis_;
+  std::vector<std::unique_ptr<SimCommand>> commands_;
+  std::optional<OperatorChores> chores_;
   std::unique_ptr<Nemesis> nemesis_;
   unsigned keys_ = 0;
 };
@@ -122,6 +127,8 @@ SimClusterOptions SimRun::cluster_options() {
   options.grouped = world_.grouped;
   options.grows = world_.grows;
   options.rises = world_.rises;
+  options.last_write_wins = world_.last_write_wins;
+  options.has_small_budgets = world_.has_small_budgets;
   if (world_.has_centres) options.tells_breaks = random_.chance(0.5);
   if (world_.has_mishaps) {
     options.tells_breaks = random_.chance(0.5);
@@ -152,6 +159,9 @@ void SimRun::make_clients() {
   if (world_.transactions) begin_transactions();
   Duration pause_max = random_.chance(0.3) ? 10ms : 60ms;
   if (world_.client_pause_max != Duration::zero()) pause_max = world_.client_pause_max;
+  for (SimHost i = 0; i < world_.commands; ++i)
+    commands_.push_back(
+        std::make_unique<SimCommand>(cluster_, kFirstCommandHost + i, random_.next()));
   for (unsigned i = 0; i < count; ++i) {
     SimClientOptions options;
     options.seed = random_.next();
@@ -170,6 +180,9 @@ void SimRun::make_clients() {
     options.routes = options_.routes;
     options.only_pauses = world_.only_pauses;
     options.transactions = transactions_.get();
+    options.huge_values = world_.huge_values;
+    if (world_.watched) options.ttl_max = 2s;  // No value may expire while mirrors are compared.
+    if (!commands_.empty()) options.command = commands_[i % commands_.size()].get();
     clients_.push_back(std::make_unique<SimClient>(cluster_, options));
     clients_.back()->run();
   }
@@ -197,6 +210,7 @@ void SimRun::check_intents() {
 }
 
 void SimRun::finish_clients() {
+  for (auto& command : commands_) command->unblock();
   for (auto& client : clients_) client->finish();
   const auto idle = [this] {
     for (const auto& client : clients_)
@@ -424,6 +438,7 @@ SimRunResult SimRun::run() {
     return result();
   }
   make_clients();
+  if (world_.has_chores) chores_.emplace(cluster_, world_.keyspace, random_.next());
   if (world_.watched) make_watchers();
   if (world_.backed_up) begin_backups();
   if (world_.has_gateways)
@@ -452,6 +467,7 @@ SimRunResult SimRun::run() {
   finish_clients();
   if (backup_) finish_backups();
   if (redis_) redis_->finish();
+  if (chores_) chores_->finish();
   if (settle() && world_.watched) {
     check_mirrors();
     try_watches();

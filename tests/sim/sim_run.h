@@ -30,7 +30,7 @@ struct SimRunResult {
   Duration simulated{};
   std::string shape;  ///< Members, engine, faults: one line.
   History::Figures figures;
-  FaultCounts faults;
+  FaultCounts faults{};
   std::vector<std::string> violations;
 };
 

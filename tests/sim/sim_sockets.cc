@@ -39,11 +39,18 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
   }
   Status queue(const Frame& frame) override {
     if (has_ended()) return closed();
-    owner_.observer_.on_written(member_, frame);
-    if (coordinator() != nullptr) process_.send(peer_, frame);
+    if (unsent_) return fail(ErrorKind::busy, "the socket is full");
+    unsent_ = frame;
+    return flush();
+  }
+  Status flush() override {
+    if (has_ended()) return closed();
+    if (!unsent_ || is_full()) return {};
+    owner_.observer_.on_written(member_, *unsent_);
+    if (coordinator() != nullptr) process_.send(peer_, *unsent_);
+    unsent_.reset();
     return {};
   }
-  Status flush() override { return {}; }
   Result<std::optional<Frame>> try_receive() override {
     if (arrived_.empty() && has_ended()) return closed();
     if (arrived_.empty()) return std::nullopt;
@@ -52,11 +59,15 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
     owner_.observer_.on_read(member_, frame);
     return frame;
   }
-  LinkState measure(Instant /*now*/) override { return {.round_trip = round_trip()}; }
+  LinkState measure(Instant time) override {
+    LinkState link = process_.measure(peer_, time);
+    link.round_trip = round_trip();
+    return link;
+  }
 
   int fd() const override { return descriptor_; }
-  bool wants_write() const override { return false; }
-  size_t unsent_bytes() const override { return 0; }
+  bool wants_write() const override { return unsent_.has_value(); }
+  size_t unsent_bytes() const override { return unsent_ ? unsent_->size() : 0; }
   bool is_tcp() const override { return true; }
   bool is_looking_up() const override { return false; }
   const std::string& chosen_address() const override { return address_; }
@@ -103,6 +114,11 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
     const SimProcess* listener = network_.listener(endpoint_);
     return listener != nullptr && accepted_by_ == listener->id() ? listener : nullptr;
   }
+  bool is_full() const {
+    const size_t bytes_max = owner_.options_.buffer_bytes;
+    return bytes_max != 0 && (process_.unsent_bytes(peer_) >= bytes_max ||
+                              (coordinator() != nullptr && coordinator()->is_stalled(now())));
+  }
   bool can_step() const {
     return !is_open() && now() >= step_at_ && !is_cut() && coordinator() != nullptr &&
            !coordinator()->is_stalled(now());
@@ -125,6 +141,7 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
   int steps_ = 0;
   bool has_timed_out_ = false;
   std::deque<Frame> arrived_;
+  std::optional<Frame> unsent_;  // It leaves only in a call of the client.
 };
 
 Result<std::unique_ptr<ClientSocket>> SimSockets::begin(const Endpoint& endpoint) {

@@ -26,12 +26,16 @@ class SimSockets final : public ClientNetwork {
     std::function<void(MemberNumber, const Frame&)> on_written;
     std::function<void(MemberNumber, const Frame&)> on_read;
   };
-  SimSockets(SimCluster& cluster, SimHost host, Observer observer)
-      : cluster_(cluster), host_(host), observer_(std::move(observer)) {}
+  struct Options {
+    std::optional<uint64_t> clock;  ///< By default, it is no member's clock.
+    /// A socket is full while so much is on its way, or its coordinator is paused. 0: never.
+    size_t buffer_bytes = 0;
+  };
+  SimSockets(SimCluster& cluster, SimHost host, const Options& options, Observer observer)
+      : cluster_(cluster), host_(host), options_(options), observer_(std::move(observer)) {}
 
   Result<std::unique_ptr<ClientSocket>> begin(const Endpoint& endpoint) override;
-  /// It is no member's clock.
-  uint64_t clock_name() const override { return host_; }
+  uint64_t clock_name() const override { return options_.clock.value_or(host_); }
 
   /// Sets `revents` as poll(2) would.
   void poll(std::span<pollfd> awaited) const;
@@ -43,9 +47,11 @@ class SimSockets final : public ClientNetwork {
 
   SimCluster& cluster_;
   const SimHost host_;
+  const Options options_;
   const Observer observer_;
   std::map<int, Socket*> sockets_;  // By descriptor.
-  int next_descriptor_ = 3;
+  /// No file has such a number, so the real poll in Client::turn() reports each at once.
+  int next_descriptor_ = 1 << 30;
 };
 
 }  // namespace kv

@@ -500,7 +500,8 @@ SimWorld watches() {
   world.keys_max = 40;
   world.writes = 0.8;
   world.deletes = 0.5;
-  world.expiries = world.big_values = 0;
+  world.big_values = 0;
+  world.expiries = 0.2;
   world.client_pause_max = 40ms;
   return world;
 }
@@ -690,21 +691,162 @@ SimWorld redis_caches() {
   SimWorld world = redis_races();
   world.name = "redis_caches";
   world.faults = "loss,straggling,partition,stall,daemon_kill";
-  world.network_share = 0.002;
+  world.network_share = 0.0005;
+  world.strike_pause_max = 5s;
   world.cache_share = 1;
   return world;
 }
 
+/// Values, the gateways' memory and the keyspace meet their limits.
+SimWorld redis_limits() {
+  SimWorld world = redis_races();
+  world.name = "redis_limits";
+  world.has_chores = true;
+  world.cache_share = 0.3;
+  return world;
+}
+
+/// The last write wins, through retries, hints, purges and moves.
+SimWorld lww() {
+  SimWorld world = purges();
+  world.name = "lww";
+  world.faults = "loss,straggling,partition,stall,daemon_kill,power_loss,wipe,member_change";
+  world.strike_pause_max = 2s;
+  world.last_write_wins = world.hasty_purges = true;
+  world.memory_engine = 0.8;
+  world.keyspace = "strict";
+  world.clients_min = 8;
+  world.clients_max = 20;
+  world.keys_min = 4;
+  world.keys_max = 30;
+  return world;
+}
+
+/// Keyspaces and kv-nodes meet their limits, while an operator asks for purges and compactions.
+SimWorld chores() {
+  SimWorld world = registers();
+  world.name = "chores";
+  world.faults = "loss,straggling,partition,daemon_kill,clean_stop,slow_disk,member_change";
+  world.network_share = 0.02;
+  world.strike_pause_max = 1s;
+  world.has_chores = world.has_small_budgets = true;
+  world.members_min = 4;
+  world.memory_engine = 0.2;
+  world.keyspace = "default";
+  world.clients_min = 8;
+  world.clients_max = 16;
+  world.keys_max = 20;
+  world.huge_values = 0.02;
+  world.client_pause_max = 30ms;
+  return world;
+}
+
+/// Transactions meet size limits, slow links and coordinators that stop.
+SimWorld limited_transactions() {
+  SimWorld world = intents();
+  world.name = "limited_transactions";
+  world.faults = "straggling,daemon_kill,slow_link";
+  world.step_faults = 0.003;
+  world.has_chores = world.kills_only_coordinators = true;
+  return world;
+}
+
+/// A member starts with a damaged log, while others have missed writes.
+SimWorld log_damage() {
+  SimWorld world = registers();
+  world.name = "log_damage";
+  world.faults = "rot,loss,partition";
+  world.rots_logs = true;
+  world.network_share = 0.01;
+  world.client_pause_max = 30ms;
+  world.strike_pause_max = 1s;
+  world.outsiders = 0;
+  world.members_max = 4;
+  world.memory_engine = world.big_values = 0;
+  world.keyspace = "strict";
+  world.keys_max = 30;
+  return world;
+}
+
+/// Commands are blocked in their pipelines while processes pause briefly. No request may fail.
+SimWorld blocked_commands() {
+  SimWorld world = pauses();
+  world.name = "blocked_commands";
+  world.commands = 2;
+  world.memory_engine = 1;
+  world.expiries = 0;
+  return world;
+}
+
+/// Commands are blocked while their coordinators stop, die and are cut off from the replicas.
+SimWorld commands() {
+  SimWorld world = retries();
+  world.name = "commands";
+  world.faults = "loss,partition,stall,daemon_kill";
+  world.network_share = 0.02;
+  world.commands = 2;
+  world.kills_only_coordinators = world.registers = true;
+  world.memory_engine = 1;
+  world.expiries = 0;
+  world.client_pause_max = 200ms;
+  return world;
+}
+
 const std::vector<SimWorld>& worlds() {
-  static const std::vector<SimWorld> all = {
-      any(),          hints(),          amnesia(),         strict(),       retries(),    halves(),
-      moves(),        purges(),         registers(),       rot(),          deaths(),     repair(),
-      lone(),         steps(),          graves(),          trials(),       verdicts(),   rounds(),
-      leaders(),      fills(),          layers(),          mistakes(),     restores(),   raises(),
-      clocks(),       slow_links(),     damage(),          addresses(),    recoveries(), watches(),
-      groups(),       group_repair(),   mishaps(),         pauses(),       dark(),       copies(),
-      transactions(), intents(),        watched_intents(), overload(),     absences(),   backups(),
-      backup_races(), redis_gateways(), redis_races(),     redis_caches(), centres()};
+  static const std::vector<SimWorld> all = {any(),
+                                            hints(),
+                                            amnesia(),
+                                            strict(),
+                                            retries(),
+                                            halves(),
+                                            moves(),
+                                            purges(),
+                                            registers(),
+                                            rot(),
+                                            deaths(),
+                                            repair(),
+                                            lone(),
+                                            steps(),
+                                            graves(),
+                                            trials(),
+                                            verdicts(),
+                                            rounds(),
+                                            leaders(),
+                                            fills(),
+                                            layers(),
+                                            mistakes(),
+                                            restores(),
+                                            raises(),
+                                            clocks(),
+                                            slow_links(),
+                                            damage(),
+                                            addresses(),
+                                            recoveries(),
+                                            watches(),
+                                            groups(),
+                                            group_repair(),
+                                            mishaps(),
+                                            pauses(),
+                                            dark(),
+                                            copies(),
+                                            transactions(),
+                                            intents(),
+                                            watched_intents(),
+                                            overload(),
+                                            absences(),
+                                            backups(),
+                                            backup_races(),
+                                            redis_gateways(),
+                                            redis_races(),
+                                            redis_caches(),
+                                            centres(),
+                                            redis_limits(),
+                                            lww(),
+                                            chores(),
+                                            limited_transactions(),
+                                            log_damage(),
+                                            blocked_commands(),
+                                            commands()};
   return all;
 }
 

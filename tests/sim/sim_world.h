@@ -46,6 +46,13 @@ struct SimWorld {
   bool backed_up = false;     ///< Backups are made beside a bank in `cp` (sim_backup.h).
   bool has_gateways = false;  ///< Clients use kv-redis on `cp` (redis_scenario.h).
   double cache_share = 0;     ///< The share of seeds in which that database is a cache.
+  bool last_write_wins = false;    ///< The ap keyspaces are lww keyspaces.
+  bool has_chores = false;         ///< An operator works beside the clients (operator_chores.h).
+  bool has_small_budgets = false;  ///< The kv-nodes take few hints, siblings and waiting writes.
+  bool kills_only_coordinators = false;  ///< The fault `daemon_kill` spares the other daemons.
+  bool rots_logs = false;  ///< The fault `rot` damages the log, and the member then restarts.
+  unsigned commands = 0;   ///< If there are any, they carry the clients' requests (sim_command.h).
+  double huge_values = 0;  ///< The share of values that have over 64 KiB.
   const char* favoured_thresholds = nullptr;  ///< Most of those with this prefix are lowered.
   unsigned outsiders = 0;                     ///< Members that may join later.
   double memory_engine = 0.4;                 ///< The share of seeds that have it.

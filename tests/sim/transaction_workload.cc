@@ -162,7 +162,8 @@ void TransactionWorkload::end(size_t number, const ClientReply& reply, Instant n
       std::erase_if(operation.accesses, [&](const KeyAccess& each) {
         return each.key != index_of_key(named.key.view());
       });
-  } else if (done.answer == Answer::unavailable) {
+  } else if (done.answer == Answer::unavailable ||
+             (done.answer == Answer::denied && history_.allows_denials())) {
     operation.result = SerialResult::nothing;
   } else if (done.answer != Answer::unknown) {
     history_.violation("a valid request was refused: " + done.detail);

@@ -495,6 +495,7 @@ void PutMachine::replan(Plan plan, const Moment& at, CoordinatorActions* actions
 void PutMachine::abandon(Answer answer, const std::string& why, const Moment& at,
                          CoordinatorActions* actions) {
   const Step step{at, ids_, *actions};
+  if (!replied_ && KV_PLANTED(abandon_puts_as_not_stored)) reply(answer, why, step);
   fail(answer, why, step);
   finished_ = true;
   settle(step);
