@@ -5,10 +5,13 @@
 #include <utility>
 
 #include <poll.h>
+#include <sys/socket.h>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/contains.h"
 #include "libkv/base/host_clock.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/wire/request_cost.h"
 
@@ -37,6 +40,11 @@ std::vector<Endpoint> with_twins(const std::vector<Endpoint>& listed) {
 AdmissionQueue::Settings window_settings(Clock& clock) {
   return {.first_window = LoadLimit::kModerate / 2,
           .wall_offset = clock.wall().time_since_epoch() - clock.now().time_since_epoch()};
+}
+
+/// Returns true if the socket has not taken all that was written to it.
+bool has_backlog(const CoordinatorLink& link) {
+  return link.is_open() && (link.awaited().value_or(pollfd()).events & POLLOUT) != 0;
 }
 
 bool is_watch(const ClientMessage& message) {
@@ -126,18 +134,21 @@ void Client::excuse_callers_time() {
     if (request.held) request.held->postpone(time);
     ClientActions actions;
     request.machine.postpone(time, &actions);
-    if (const auto endpoint = request.machine.overdue_retry(returned_at_);
-        endpoint && !request.held)
+    const std::optional<size_t> endpoint = request.machine.overdue_retry(returned_at_);
+    if (endpoint && !request.held &&
+        (has_backlog(connections_[*endpoint].link) ||
+         contains(connections_[*endpoint].gathered, number)))
       withdraw_unsent(*endpoint);
     perform(number, std::move(actions));
   }
 }
 
 /// A frame may be written in part, so only closing the connection takes it back. The next flush()
-/// does that, and retries the other requests.
+/// reads the replies that have arrived, and then does that.
 void Client::withdraw_unsent(size_t endpoint) {
   Connection& connection = connections_[endpoint];
-  if (connection.link.unsent_bytes() == 0) return;
+  // The answer to a heartbeat would otherwise push the frame out while the replies are read.
+  if (const auto socket = connection.link.awaited()) ::shutdown(socket->fd, SHUT_WR);
   connection.link.stop_writing();
   connection.ended_in_absence = true;
 }
@@ -391,6 +402,7 @@ void Client::flush() {
       next_wake_ = clock_.now();
       continue;
     }
+    if (!connections_[i].link.may_write()) receive_from(i);
     if (connections_[i].link.may_write()) connections_[i].gathered.clear();
     if (!connections_[i].link.flush()) broken(i);
   }
@@ -424,7 +436,11 @@ void Client::resume(Instant now) {
       connection.ended_in_absence = true;
   }
   // A busy caller has many short absences, and they must not keep it waiting for a dead home.
-  if (absence >= options_.routing.silence) router_.on_resumed(now);
+  if (absence < options_.routing.silence) return;
+  router_.on_resumed(now);
+  // The tries of requests that have ended elsewhere could replace newer values by now.
+  for (size_t i = 0; i < connections_.size(); ++i)
+    if (has_backlog(connections_[i].link) && !is_awaited(i)) withdraw_unsent(i);
 }
 
 /// Calls nobody back, because it leaves the connections alone for which a request waits.
@@ -510,9 +526,9 @@ void Client::receive(std::span<const pollfd> polled) {
 
 void Client::receive_from(size_t endpoint) {
   // The caller must get the chance to pass large replies on before more of them are read.
-  constexpr size_t kTurnBytesMax = 4u << 20;
+  constexpr size_t kFullFramesMax = 16;
   for (size_t bytes = 0; connections_[endpoint].link.is_open();) {
-    if (bytes >= kTurnBytesMax) {
+    if (bytes >= kFullFramesMax * thresholds.frame_bytes) {
       next_wake_ = clock_.now();
       return;
     }

@@ -428,7 +428,7 @@ class FakeSocket final : public ClientSocket {
   LinkState measure(Instant /*now*/) override { return {}; }
 
   int fd() const override { return -1; }
-  bool wants_write() const override { return false; }
+  bool wants_write() const override { return peer_.is_full; }
   size_t unsent_bytes() const override { return 0; }
   bool is_tcp() const override { return false; }
   bool is_looking_up() const override { return false; }
@@ -485,8 +485,7 @@ class AbsentCallerTest : public ::testing::Test, public ClientNetwork {
     client->start(get, [](const ClientReply&) {});
     ASSERT_EQ(client->waiting(), 0U);
   }
-  /// The home coordinator receives a put, and crashes before the client has read its reply.
-  void leave_put_in_doubt(Duration timeout) {
+  void start_put(Duration timeout) {
     msg::ClientPut put;
     put.put = client->next_put_id();
     put.time_left = timeout;
@@ -494,6 +493,10 @@ class AbsentCallerTest : public ::testing::Test, public ClientNetwork {
       put_answer = std::get<msg::PutDone>(reply).answer;
     });
     client->flush();
+  }
+  /// The home coordinator receives a put, and crashes before the client has read its reply.
+  void leave_put_in_doubt(Duration timeout) {
+    start_put(timeout);
     ASSERT_EQ(home.puts.size(), 1U);
     home.crash();
   }
@@ -570,6 +573,34 @@ TEST_F(AbsentCallerTest, ARetryInDoubtThatTheSocketHasNotTakenIsNotSentLongAfter
   EXPECT_EQ(home.gets.size(), 1U);
   EXPECT_EQ(home.puts.size(), 1U);
   EXPECT_EQ(put_answer, Answer::unknown);
+}
+
+TEST_F(AbsentCallerTest, TheWithdrawalOfUnsentBytesKeepsTheRepliesThatHaveArrived) {
+  start({home.endpoint()}, /*pauses_timeouts=*/true);
+  leave_put_in_doubt(3s);
+  home.state = FakeCoordinator::State::running;
+  for (int turns = 0; turns < 1000 && home.puts.size() < 2; ++turns) run_for(1ms);
+  ASSERT_FALSE(put_answer) << "the reply to the retry must be unread";
+  home.is_full = true;
+  be_absent_for(0s);
+  be_absent_for(2h);
+  client->flush();
+  home.is_full = false;
+  run_for(1s);
+  EXPECT_EQ(put_answer, Answer::ok);
+  EXPECT_EQ(home.gets.size(), 2U);
+}
+
+TEST_F(AbsentCallerTest, AnUnsentTryOfAPutThatHasEndedElsewhereIsNotSentAfterAnAbsence) {
+  start({home.endpoint(), away.endpoint()}, /*pauses_timeouts=*/false);
+  home.is_full = true;
+  start_put(3s);
+  run_for(3s);
+  ASSERT_EQ(put_answer, Answer::ok);
+  be_absent_for(2h);
+  home.is_full = false;
+  run_for(1s);
+  EXPECT_TRUE(home.puts.empty());
 }
 
 TEST_F(AbsentCallerTest, AHeldRetryWhoseTimeHasPassedIsFollowedByAnotherAtOnce) {
