@@ -16,6 +16,8 @@ constexpr std::array<double, static_cast<size_t>(FaultClass::member_change)> kSh
 constexpr double kBeyondBudgetShare = 0.1;
 constexpr Duration kDownMax = 8s;
 constexpr Duration kCutMax = 10s;
+/// Only a start reads the log, and kv does not promise to notice a loss of the last two seconds.
+constexpr Duration kRestartAfterLogRot = 2500ms;
 
 }  // namespace
 
@@ -575,6 +577,7 @@ bool Nemesis::would_be_noticed(const SimMember& member) const {
 }
 
 void Nemesis::rot_a_block(SimMember& member) {
+  if (cluster_.scheduler().now() <= log_read_at_) return;
   std::vector<std::string> tables;
   const DiskImage image = member.disk().snapshot();
   for (const std::string& path : image.paths())
@@ -587,8 +590,9 @@ void Nemesis::rot_a_block(SimMember& member) {
   rotten_ = &member;
   member.disk().rot(path, offset, static_cast<unsigned>(random_.below(8)));
   cluster_.trace().info("rot", {{"member", member.number()}, {"path", path}, {"offset", offset}});
-  // Only a start reads the log. kv does not promise to notice a loss of the last two seconds.
-  if (world_.rots_logs) restart_later(member, 2500ms);
+  if (!world_.rots_logs) return;
+  restart_later(member, kRestartAfterLogRot);
+  log_read_at_ = cluster_.scheduler().now() + kRestartAfterLogRot;
 }
 
 /// A call fails once, most often a sync; daemons that write nothing more are started again by their
@@ -668,8 +672,10 @@ void Nemesis::stop() {
 void Nemesis::stop_and_heal() {
   stop();
   cluster_.network().heal_all();
-  // What is rotten is replaced by its operator: it fills from the others.
-  if (rotten_ != nullptr) {
+  if (world_.rots_logs) {
+    cluster_.run_for(kRestartAfterLogRot);
+  } else if (rotten_ != nullptr) {
+    // The operator replaces a disk with damaged tables, and it refills from the others.
     rotten_->wipe();
     note_destroyed(*rotten_);
   }

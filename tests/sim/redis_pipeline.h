@@ -36,12 +36,16 @@ inline bool has_small_transactions() {
 /// The outcome of a command, as the section ERRORS of kv-redis(8) defines it.
 enum class RedisOutcome : uint8_t { done, not_done, unknown, unexpected };
 
+/// Returns true if the command was carried out, but its reply did not fit into memory.
+inline bool has_lost_result(const redis::Reply& reply) {
+  return reply.is_error() && reply.text.starts_with("LIMIT the command was carried out");
+}
+
 /// `has_limits`: the scenario restricts the keyspace, the size of values or the gateway's memory.
 inline RedisOutcome outcome_of(const redis::Reply& reply, bool has_limits) {
   if (!reply.is_error()) return RedisOutcome::done;
   if (reply.text.starts_with("UNKNOWN ")) return RedisOutcome::unknown;
-  if (has_limits && reply.text.starts_with("LIMIT the command was carried out"))
-    return RedisOutcome::unknown;
+  if (has_limits && has_lost_result(reply)) return RedisOutcome::unknown;
   if (has_limits && (reply.text.starts_with("OOM ") || reply.text.starts_with("NOPERM ") ||
                      redis::is_size_error(reply) || redis::limit_of(reply) == redis::Limit::memory))
     return RedisOutcome::not_done;

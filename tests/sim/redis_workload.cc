@@ -328,6 +328,7 @@ void RedisWorkload::unexpected(const Group& group, const redis::Reply& reply) {
 /// Sets the results of the part's steps if it was carried out.
 RedisOutcome RedisWorkload::take_reply(const Group& group, Request::Part& part,
                                        const redis::Reply& reply) {
+  if (history_.allows_denials() && has_lost_result(reply)) return RedisOutcome::done;
   RedisOutcome outcome = outcome_of(reply, history_.allows_denials());
   if (outcome == RedisOutcome::done && part.is_script && reply.items.size() != part.steps.size())
     outcome = RedisOutcome::unexpected;

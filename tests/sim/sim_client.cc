@@ -230,6 +230,8 @@ void SimClient::register_over(const ClientReply& reply, Instant now) {
   place_.reset();
   operation.ended = now;
   const Answer answer = std::visit([](const auto& done) { return done.answer; }, reply);
+  if (answer == Answer::denied && !cluster_.history().allows_denials())
+    cluster_.history().violation(key_ + ": a request was denied");
   const auto* get = std::get_if<msg::GetDone>(&reply);
   if (get != nullptr && (answer == Answer::ok || answer == Answer::not_found)) {
     operation.result = Result::done;

@@ -788,6 +788,7 @@ SimWorld commands() {
   world.kills_only_coordinators = world.registers = true;
   world.memory_engine = 1;
   world.expiries = 0;
+  world.huge_values = 0.02;
   world.client_pause_max = 200ms;
   return world;
 }
