@@ -170,14 +170,15 @@ there instead, and a retry gets the header. *?strict* rules such replicas out.
 
 # WATCHES
 
-With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1). It takes *?keys* and, for a keyspace,
-*?prefix*, *?from* and *?to*. With curl, use *-N* to see each line at once.
+With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1). It takes *?keys*, *?warnings* and, for a
+keyspace, *?prefix*, *?from* and *?to*. With curl, use *-N* to see each line at once.
 
 If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.
 
-A watch moves to another coordinator if its own reaches too few replicas (*kv-watch*(1)). If none reaches enough, a watch that has
-begun keeps trying, and changes may be late. With *?warnings*, it reports when that begins and when it ends:
+A watch moves to another coordinator if its own reaches too few replicas (*kv-watch*(1)). If none reaches enough, the watch keeps
+trying, also before its first _synced_, and changes may be late. It is silent meanwhile unless it has *?warnings*, which adds the
+lines below. They are independent of _reset_ and _synced_, which alone say whether the state is complete.
 
 ```
 {"event":"warning","reason":"..."}

@@ -247,7 +247,7 @@ replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply. After WATCH, so
 then, which is how applications read phpredis's _false_.
 
 After a SELECT has failed, commands on keys fail until one succeeds, because some libraries ignore that error and would use the
-wrong database.
+wrong database. A SELECT that is refused inside MULTI only aborts that transaction.
 
 After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH,
 or had watched another key before. Any other transaction runs, so an application must not ignore an error of WATCH.

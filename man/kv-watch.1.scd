@@ -123,6 +123,8 @@ delays those changes by up to five seconds.
 
 *3*
 	The watch could not begin: the cluster is unavailable, or the coordinator has too many watchers or is older than 0.3.0.
+	A watch has begun once a coordinator has accepted it. If it then cannot read a key, it warns and keeps trying, so wait for
+	_synced_ before you use the state.
 
 ; include exit-denied
 
