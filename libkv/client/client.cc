@@ -402,7 +402,10 @@ void Client::flush() {
       next_wake_ = clock_.now();
       continue;
     }
-    if (!connections_[i].link.may_write()) receive_from(i);
+    if (!connections_[i].link.may_write()) {
+      receive_from(i);
+      next_wake_ = clock_.now();
+    }
     if (connections_[i].link.may_write()) connections_[i].gathered.clear();
     if (!connections_[i].link.flush()) broken(i);
   }
