@@ -209,7 +209,8 @@ void TransactionChase::check_partitions(const msg::IntentNews& news, Instant now
     if (is_final_poll_) end("", actions);
     return;
   }
-  wants_pause_ = false;
+  // A full reply leaves out members that have answered, and only a pause makes it shorter.
+  wants_pause_ = wants_pause_ && news.has_more;
   if (!uncovered_since_) uncovered_since_ = now;
   obstacle_ = unknown.empty()
                   ? "too few members have answered, or they have just started: see kv-status"

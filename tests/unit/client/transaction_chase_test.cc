@@ -44,6 +44,7 @@ class TransactionChaseTest : public ::testing::Test {
 
   msg::ScanDone news_;  // The next poll's reply. Its resets are told only once.
   bool stops_for_pause_ = true;
+  bool keys_fill_reply_ = false;  // The other members' answers then find no room in it.
   ChaseActions actions_;
 
  private:
@@ -51,7 +52,9 @@ class TransactionChaseTest : public ::testing::Test {
     const auto* poll = std::get_if<msg::ClientScan>(&request);
     if (poll == nullptr) return msg::GetDone();
     if (poll->intents == msg::IntentPoll::pause && stops_for_pause_) news_.watch.keys.clear();
-    const msg::ScanDone reply = news_;
+    msg::ScanDone reply = news_;
+    reply.intents.has_more = keys_fill_reply_ && !reply.watch.keys.empty();
+    if (reply.intents.has_more) reply.intents.answered.resize(1);
     news_.intents.reset.clear();
     return reply;
   }
@@ -68,6 +71,13 @@ TEST_F(TransactionChaseTest, BusyKeysAreReadAgainInAPauseWhichIsThenEnded) {
   ASSERT_EQ(actions_.requests.size(), 1U);
   EXPECT_EQ(std::get<msg::ClientScan>(actions_.requests[0].second).intents,
             msg::IntentPoll::resume);
+}
+
+TEST_F(TransactionChaseTest, TransactionsThatFillEachReplyArePaused) {
+  begin_scan();
+  news_.watch.keys = {"a", "b"};
+  keys_fill_reply_ = true;
+  EXPECT_EQ(finish_scan(), "whole");
 }
 
 TEST_F(TransactionChaseTest, ItGivesUpIfTransactionsNeverStop) {
