@@ -283,8 +283,16 @@ void History::saw_purge(const msg::Purge& purge, Instant now) {
 }
 
 /// Whether the put was dead, and old enough, when the key was last purged.
-bool History::is_purged(const KeyHistory& history, const Put& put) const {
-  if (!history.purged || put.begun + purged_no_sooner_ > *history.purged) return false;
+bool History::is_purged(const KeyHistory& history, const PutId& id, const Put& put) const {
+  if (!history.purged) return false;
+  if (put.begun + purged_no_sooner_ > *history.purged) {
+    // A plain delete and a concurrent write may cover each other. That leaves a record without
+    // siblings, which has no timestamp, and so is purged at any age.
+    return put.tombstone && std::ranges::any_of(history.puts, [&](const auto& other) {
+             return other.first != id && covers_put(other.second, id, put, *history.purged) &&
+                    covers_put(put, other.first, other.second, *history.purged);
+           });
+  }
   const bool expired = put.ttl != Duration::zero() &&
                        (expiry_is_excused_ || put.begun + put.ttl < *history.purged + kExpirySlack);
   return put.tombstone || expired;
@@ -295,7 +303,7 @@ std::set<PutId> History::accounted_for(const KeyHistory& history, const Record& 
   std::vector<PutId> open;
   std::set<PutId> accounted;
   for (const auto& [id, put] : history.puts)
-    if ((is_shown(visible, id, put) || is_purged(history, put)) && accounted.insert(id).second)
+    if ((is_shown(visible, id, put) || is_purged(history, id, put)) && accounted.insert(id).second)
       open.push_back(id);
   while (!open.empty()) {
     const Put& by = history.puts.at(open.back());

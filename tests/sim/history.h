@@ -198,7 +198,7 @@ class History {
   bool covers_put(const Put& by, const PutId& id, const Put& put,
                   Instant until = Instant::max()) const;
   bool may_win(const Put& by, const Put& put) const;
-  bool is_purged(const KeyHistory& history, const Put& put) const;
+  bool is_purged(const KeyHistory& history, const PutId& id, const Put& put) const;
   std::set<PutId> accounted_for(const KeyHistory& history, const Record& visible) const;
   static bool is_made_again(const Put& put);
   void judge_again(const std::string& key, const KeyHistory& history);

@@ -98,6 +98,10 @@ runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 
 foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
+# A delete and a put cover each other, and their record is purged at once.
+runs += [['mutual-cover', 35, 1, 1, 8, ['--world', 'dark']]]
+# The replies to a backup's polls are always full.
+runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
 # Few seeds draw these mishaps together.
 runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']],
   ['removals', 1, 2, 30, 10, ['--world', 'mishaps', '--only', 'keyspace_drop,keyspace_empty,stall,loss']],
