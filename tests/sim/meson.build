@@ -85,7 +85,7 @@ foreach row : [
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
     ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 120, 1], ['absences', 1, 4, 40, 30],
     ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],
-    ['redis', 1, 12, 200, 5], ['redis_races', 1, 24, 400, 2], ['redis_caches', 1, 8, 200, 5],
+    ['redis', 1, 12, 200, 5], ['redis_races', 1, 16, 400, 2], ['redis_caches', 1, 8, 200, 5],
     ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
     ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12]]
   runs += [row + [['--world', row[0]]]]
@@ -102,9 +102,12 @@ endforeach
 runs += [['mutual-cover', 35, 1, 1, 8, ['--world', 'dark']]]
 # The replies to a backup's polls are always full.
 runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
-# Few seeds draw these mishaps together.
+# Few seeds draw these faults together.
 runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']],
-  ['removals', 1, 2, 30, 10, ['--world', 'mishaps', '--only', 'keyspace_drop,keyspace_empty,stall,loss']],
+  ['removals', 1, 5, 30, 3, ['--world', 'mishaps', '--only', 'keyspace_drop,keyspace_empty,stall,loss']],
+  ['lww-retries', 1, 5, 100, 10, ['--world', 'lww', '--only', 'loss,straggling,clock_jump,daemon_kill']],
+  ['damaged-copies', 1, 1, 20, 12, ['--world', 'copies', '--only', 'rot,daemon_kill,member_change']],
+  ['failed-copies', 1, 1, 20, 10, ['--world', 'copies', '--only', 'failed_calls,full_disk,member_change,wipe']],
   ['slow-commands', 1, 2, 30, 12, ['--world', 'commands', '--only', 'slow_link,daemon_kill']]]
 # Long runs have applications that are idle for minutes.
 runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],

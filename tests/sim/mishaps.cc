@@ -305,6 +305,12 @@ void Mishaps::remove_keys(bool drops) {
   const SimCluster::Mark before = cluster_.mark();
   Status removed;
   bool is_known_to_all = false;
+  // Requests must be in flight when their coordinators learn of it.
+  if (random_.chance(0.5))
+    admin_.before_next_proposal([this] {
+      for (const auto& member : cluster_.members()) member->stall(DaemonKind::node, 500ms);
+      cluster_.run_for(100ms);
+    });
   if (drops) {
     removed = drop_keyspace(session, keyspace.name, id, messages);
   } else if (const auto late = empty_keyspace(session, keyspace.name, id, messages)) {
@@ -312,6 +318,7 @@ void Mishaps::remove_keys(bool drops) {
   } else {
     removed = fail(late.error());
   }
+  admin_.before_next_proposal(nullptr);
   cluster_.trace().info("keys_removed", {{"of", keyspace.name}, {"how", outcome_of(removed)}});
   if (removed || may_have_changed(removed.error())) cluster_.excuse(keyspace.name, before);
   if (is_known_to_all) cluster_.use_new_keys(keyspace.name);

@@ -123,9 +123,9 @@ SimGatewayOptions RedisScenario::Impl::draw_settings(double cache_share) {
   settings.gateway.memory_bytes_max =
       random_.chance(0.6) ? 256U << 20 : (256U << 10) << random_.below(3);
   settings.is_always_atomic = random_.chance(0.15);
-  if (cluster_.history().allows_denials() && random_.chance(0.7)) {
-    settings.value_bytes_max = 2048U << random_.below(2);
-    settings.gateway.memory_bytes_max = (32U << 10) << random_.below(3);
+  if (cluster_.history().allows_denials()) {
+    if (random_.chance(0.5)) settings.value_bytes_max = 2048U << random_.below(2);
+    settings.gateway.memory_bytes_max = (32U << 10) << random_.below(4);
   }
   if (random_.chance(0.3)) options.window = 1 + random_.below(4);
   if (random_.chance(cache_share)) {
