@@ -513,8 +513,11 @@ SimRunResult run_seed(const SimRunOptions& options) {
                        static_cast<sqlite3*>(nullptr));
   // That scenario measures throughput, which the values of production are there to provide.
   const bool draws = options.draws_thresholds && !world_for(options).tries_overload;
-  const ScopedThresholds drawn(
-      draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds());
+  Thresholds values =
+      draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds();
+  // Its watches have a deadline, which one get at a time cannot meet over a long link.
+  if (world_for(options).has_centres) values.watch_gets_at_once = Thresholds().watch_gets_at_once;
+  const ScopedThresholds drawn(values);
   return SimRun(options).run();
 }
 
