@@ -138,8 +138,9 @@ void TransactionChase::on_poll(msg::ScanDone done, Instant now, ChaseActions* ac
     return end("the keyspace was emptied or recreated meanwhile", actions);
   take_news(done);
   const size_t reported = done.watch.keys.size();
-  wants_pause_ =
+  const bool needs_pause =
       reported > 0 && (due_.size() <= thresholds.chase_few_keys || due_.size() >= due_before_);
+  wants_pause_ = needs_pause;
   due_before_ = due_.size();
   if (reported > 0)
     obstacle_ =
@@ -148,6 +149,8 @@ void TransactionChase::on_poll(msg::ScanDone done, Instant now, ChaseActions* ac
   if (done.intents.has_more) next_poll_ = now;
   is_final_poll_ = is_final_poll_ && reported == 0;
   check_partitions(done.intents, now, actions);
+  // A full reply leaves out members that have answered, and only a pause makes it shorter.
+  if (reported >= thresholds.changes_reply_keys) wants_pause_ = needs_pause;
   if (phase_ == Phase::beginning && !actions->end) begin_scan({}, actions);
   if (phase_ == Phase::chasing && reported == 0 && !uncovered_since_ && gets_.empty() &&
       due_.empty())
@@ -209,8 +212,7 @@ void TransactionChase::check_partitions(const msg::IntentNews& news, Instant now
     if (is_final_poll_) end("", actions);
     return;
   }
-  // A full reply leaves out members that have answered, and only a pause makes it shorter.
-  wants_pause_ = wants_pause_ && news.has_more;
+  wants_pause_ = false;
   if (!uncovered_since_) uncovered_since_ = now;
   obstacle_ = unknown.empty()
                   ? "too few members have answered, or they have just started: see kv-status"

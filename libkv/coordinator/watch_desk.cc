@@ -220,8 +220,6 @@ void WatchDesk::on_answer(const msg::ChangesPolled& told, Instant now, WatchDesk
   const bool has_room = poll.keys.size() < thresholds.changes_reply_keys;
   if (told.answer == Answer::ok && has_room && poll.is_of_intents()) {
     take_intents(member, told, &poll);
-  } else if (told.answer == Answer::ok && poll.is_of_intents()) {
-    poll.reply.intents.has_more = true;
   } else if (told.answer == Answer::ok && has_room) {
     source.has_answered = true;
     if (told.lost && poll.reply.watch.lost.empty())

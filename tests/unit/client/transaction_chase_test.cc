@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/drawn_thresholds.h"
+
 namespace kv {
 namespace {
 
@@ -44,7 +46,6 @@ class TransactionChaseTest : public ::testing::Test {
 
   msg::ScanDone news_;  // The next poll's reply. Its resets are told only once.
   bool stops_for_pause_ = true;
-  bool keys_fill_reply_ = false;  // The other members' answers then find no room in it.
   ChaseActions actions_;
 
  private:
@@ -53,8 +54,8 @@ class TransactionChaseTest : public ::testing::Test {
     if (poll == nullptr) return msg::GetDone();
     if (poll->intents == msg::IntentPoll::pause && stops_for_pause_) news_.watch.keys.clear();
     msg::ScanDone reply = news_;
-    reply.intents.has_more = keys_fill_reply_ && !reply.watch.keys.empty();
-    if (reply.intents.has_more) reply.intents.answered.resize(1);
+    // The other members' answers find no room in a full reply.
+    if (reply.watch.keys.size() >= thresholds.changes_reply_keys) reply.intents.answered.resize(1);
     news_.intents.reset.clear();
     return reply;
   }
@@ -76,7 +77,7 @@ TEST_F(TransactionChaseTest, BusyKeysAreReadAgainInAPauseWhichIsThenEnded) {
 TEST_F(TransactionChaseTest, TransactionsThatFillEachReplyArePaused) {
   begin_scan();
   news_.watch.keys = {"a", "b"};
-  keys_fill_reply_ = true;
+  const ScopedThresholds lowered({.changes_reply_keys = 2});
   EXPECT_EQ(finish_scan(), "whole");
 }
 
