@@ -288,10 +288,12 @@ bool History::is_purged(const KeyHistory& history, const PutId& id, const Put& p
   if (put.begun + purged_no_sooner_ > *history.purged) {
     // A plain delete and a concurrent write may cover each other. That leaves a record without
     // siblings, which has no timestamp, and so is purged at any age.
-    return put.tombstone && std::ranges::any_of(history.puts, [&](const auto& other) {
-             return other.first != id && covers_put(other.second, id, put, *history.purged) &&
-                    covers_put(put, other.first, other.second, *history.purged);
-           });
+    if (!put.tombstone || put.terms.last_write_wins || is_made_again(put)) return false;
+    return std::ranges::any_of(history.puts, [&](const auto& other) {
+      return other.first != id && !is_made_again(other.second) &&
+             covers_put(other.second, id, put, *history.purged) &&
+             covers_put(put, other.first, other.second, *history.purged);
+    });
   }
   const bool expired = put.ttl != Duration::zero() &&
                        (expiry_is_excused_ || put.begun + put.ttl < *history.purged + kExpirySlack);
