@@ -44,15 +44,15 @@ class TransactionChaseTest : public ::testing::Test {
     return actions_.scan ? "scan" : actions_.end.value().empty() ? "whole" : *actions_.end;
   }
 
-  msg::ScanDone news_;  // The next poll's reply. Its resets are told only once.
-  bool stops_for_pause_ = true;
+  msg::ScanDone news_;        // The next poll's reply. Its resets are told only once.
+  size_t pauses_needed_ = 1;  // The transactions stop when so many polls have asked for a pause.
   ChaseActions actions_;
 
  private:
   ClientReply reply_to(const ClientMessage& request) {
     const auto* poll = std::get_if<msg::ClientScan>(&request);
     if (poll == nullptr) return msg::GetDone();
-    if (poll->intents == msg::IntentPoll::pause && stops_for_pause_) news_.watch.keys.clear();
+    if (poll->intents == msg::IntentPoll::pause && --pauses_needed_ == 0) news_.watch.keys.clear();
     msg::ScanDone reply = news_;
     // The other members' answers find no room in a full reply.
     if (reply.watch.keys.size() >= thresholds.changes_reply_keys) reply.intents.answered.resize(1);
@@ -77,6 +77,7 @@ TEST_F(TransactionChaseTest, BusyKeysAreReadAgainInAPauseWhichIsThenEnded) {
 TEST_F(TransactionChaseTest, TransactionsThatFillEachReplyArePaused) {
   begin_scan();
   news_.watch.keys = {"a", "b"};
+  pauses_needed_ = 3;
   const ScopedThresholds lowered({.changes_reply_keys = 2});
   EXPECT_EQ(finish_scan(), "whole");
 }
@@ -84,7 +85,7 @@ TEST_F(TransactionChaseTest, TransactionsThatFillEachReplyArePaused) {
 TEST_F(TransactionChaseTest, ItGivesUpIfTransactionsNeverStop) {
   begin_scan();
   news_.watch.keys = {"a"};
-  stops_for_pause_ = false;
+  pauses_needed_ = SIZE_MAX;
   EXPECT_TRUE(finish_scan().starts_with("transactions kept changing"));
 }
 
