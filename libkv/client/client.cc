@@ -262,8 +262,8 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = connections_[to.endpoint].link;
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
-  // A coordinator would refuse a request that was long on its way. With routing, a large write
-  // keeps its deadline until the link has proven to be slow.
+  // A coordinator would refuse a request that was long on its way. Once its clock is known, a
+  // large write keeps its deadline until the link has proven to be slow.
   std::visit(
       [&](auto& request) {
         const size_t bytes =
@@ -278,12 +278,18 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
 }
 
 void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& message) {
-  connections_[endpoint].gathered.push_back(number);
-  ++connections_[endpoint].unanswered;
+  Connection& connection = connections_[endpoint];
+  if (connection.link.is_tcp()) {
+    if (measure_at_ == Instant::max()) measure_at_ = clock_.now() + LinkMeter::kInterval;
+    if (const auto probe = router_.clock_probe(endpoint, attended_at_)) {
+      connection.link.gather(*probe);
+      ++connection.unanswered;
+    }
+  }
+  connection.gathered.push_back(number);
+  ++connection.unanswered;
   gathered_at_ = endpoint;
-  if (measure_at_ == Instant::max() && connections_[endpoint].link.is_tcp())
-    measure_at_ = clock_.now() + LinkMeter::kInterval;
-  std::visit([&](const auto& m) { connections_[endpoint].link.gather(m); }, message);
+  std::visit([&](const auto& m) { connection.link.gather(m); }, message);
 }
 
 void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {

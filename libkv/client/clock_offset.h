@@ -31,6 +31,7 @@ class ClockOffset {
     most_ = std::min(most, most_ + drift(reading.received));
     // The bounds contradict each other if one of the hosts was suspended.
     if (reading.clock != clock_ || least_ > most_) {
+      was_refused_ = false;
       least_ = least;
       most_ = most;
     }
@@ -38,15 +39,22 @@ class ClockOffset {
     updated_ = reading.received;
   }
 
+  /// The coordinator has refused a request, perhaps because its deadline was too early.
+  void on_refusal() { was_refused_ = true; }
+
   /// Returns 0 before the first reading.
   uint64_t clock() const { return clock_; }
   /// Returns the distance between the bounds, which is about a round trip.
   Duration uncertainty() const { return most_ - least_; }
 
-  /// Returns `deadline` on the coordinator's clock. It errs on the early side, but by at most half
-  /// of the time that is left: a poor estimate must not make the coordinator refuse every write.
+  /// Returns `deadline` on the coordinator's clock. It errs on the early side. After a refusal it
+  /// errs by at most half of the time that is left: a poor estimate must not make the coordinator
+  /// refuse every write.
   Duration convert(Instant deadline, Instant now) const {
     const Duration left = deadline - now;
+    // A reading that spans a pause of the coordinator would put the deadline far too late.
+    if (uncertainty() > left && !was_refused_)
+      return deadline.time_since_epoch() + least_ - std::min(drift(now), left / 4);
     // If the clocks have drifted further, the write is refused, and the client asks again.
     return deadline.time_since_epoch() +
            std::max(least_ - drift(now), most_ + std::min(drift(now), left / 4) - left / 2);
@@ -59,6 +67,7 @@ class ClockOffset {
   Duration least_{};
   Duration most_{};
   Instant updated_{};
+  bool was_refused_ = false;
 };
 
 }  // namespace kv

@@ -45,6 +45,11 @@ std::optional<uint64_t> pin_of(const ClientMessage& request) {
       request);
 }
 
+/// The id is the time of asking, so that every answer gives a reading of the clock.
+msg::GetRoutes probe_at(Instant now, bool with_ring) {
+  return {static_cast<msg::RequestId>(now.time_since_epoch().count()), with_ring};
+}
+
 }  // namespace
 
 void Router::Backoff::extend(Instant now, Duration pause_max) {
@@ -211,6 +216,14 @@ Router::Deadline Router::deadline_at(size_t coordinator, Instant deadline, Insta
   return {offset.convert(deadline, now), offset.clock()};
 }
 
+std::optional<msg::GetRoutes> Router::clock_probe(size_t coordinator, Instant now) {
+  Backoff& next = coordinators_[coordinator].connection.next_clock_probe;
+  if (next_tick_ != Instant::max() || now < next.until || KV_PLANTED(read_clocks_only_for_routing))
+    return std::nullopt;
+  next.extend(now, settings_.probe_interval);
+  return probe_at(now, false);
+}
+
 void Router::on_sent(size_t coordinator, Instant now) {
   Connection& connection = coordinators_[coordinator].connection;
   if (!connection.asked_at) connection.asked_at = now;
@@ -255,8 +268,10 @@ void Router::on_values(size_t coordinator, size_t bytes) {
 void Router::on_overloaded(size_t coordinator, Instant now) {
   constexpr size_t kRefusalBytes = 4U << 10;
   on_values(coordinator, kRefusalBytes);
-  Instant& next_probe = coordinators_[coordinator].connection.next_probe.until;
-  next_probe = std::min(next_probe, now);
+  Connection& connection = coordinators_[coordinator].connection;
+  connection.next_probe.until = std::min(connection.next_probe.until, now);
+  connection.next_clock_probe = {};
+  connection.offset.on_refusal();
 }
 
 void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant now) {
@@ -378,6 +393,8 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
   Connection& connection = coordinators_[coordinator].connection;
   const Instant asked{Duration(static_cast<Duration::rep>(routes.id))};
   if (connection.state != Connection::State::open || asked < Instant() || asked > now) return;
+  if (routes.clock != 0) connection.offset.add({routes.clock, routes.now, asked, now});
+  if (next_tick_ == Instant::max()) return;
   if (is_listed(coordinator) && connection.member == 0) connection.member = routes.member;
   const bool was_home = is_home(coordinator);
   connection.home.reset();
@@ -386,7 +403,6 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
     coordinators_[coordinator].last_home = connection.home;
     connection.epoch = routes.epoch;
     connection.is_degraded = routes.is_degraded;
-    connection.offset.add({routes.clock, routes.now, asked, now});
     if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
       connection.next_probe = {now + settings_.probe_interval};
     if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
@@ -475,11 +491,9 @@ void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
   if (is_late) next_tick_ = std::min(next_tick_, now + patience);
 }
 
-/// The id is the time of asking, so that every answer gives a reading of the clock.
 void Router::probe(size_t coordinator, bool with_ring, Instant now, RouterActions* actions) {
   Connection& connection = coordinators_[coordinator].connection;
-  const auto id = static_cast<msg::RequestId>(now.time_since_epoch().count());
-  actions->probes.push_back({coordinator, {id, with_ring}});
+  actions->probes.push_back({coordinator, probe_at(now, with_ring)});
   if (!connection.probed_at) connection.probed_at = now;
   connection.next_probe.extend(now, settings_.probe_interval);
 }

@@ -110,6 +110,9 @@ class Router {
   };
   /// Returns the deadline on the coordinator's clock, or on the client's if that is not known.
   Deadline deadline_at(size_t coordinator, Instant deadline, Instant now) const;
+  /// Without ticks there are no probes, so one travels with a request now and then, to read the
+  /// coordinator's clock. Returns it if one is due. REQUIRES: the connection is open.
+  std::optional<msg::GetRoutes> clock_probe(size_t coordinator, Instant now);
   void on_sent(size_t coordinator, Instant now);
   /// The coordinator has given a request its final answer.
   void on_served(const ClientMessage& request, size_t coordinator, Answer answer, Instant now);
@@ -175,6 +178,7 @@ class Router {
     std::optional<Instant> probed_at;  ///< The first probe since it was last heard.
     std::map<KeyspacePlaces::Key, Instant> served_at;
     Backoff next_probe;
+    Backoff next_clock_probe;
     Backoff avoided;
   };
   struct Coordinator {

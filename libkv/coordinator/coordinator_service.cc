@@ -253,12 +253,21 @@ bool CoordinatorService::accepts_key(BytesView key) {
   return false;
 }
 
+void CoordinatorService::begin_event(Instant now) {
+  wall_ = watch_.clock().wall();
+  const Instant last_event = std::exchange(event_at_, now);
+  const Duration paused_before = routing_.silence().paused();
+  routing_.silence().on_event(now);
+  const Duration pause = routing_.silence().paused() - paused_before;
+  if (pause > Duration::zero())
+    pause_backlog_.on_pause(std::min(last_event, now - pause), pause, now);
+}
+
 // The turn may have stood still since it began, and neither a put's time nor a kv-node's clock may
 // be judged by an earlier moment.
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
-  const Instant now = event_at_ = environment_.clock.now();
-  wall_ = watch_.clock().wall();
-  routing_.silence().on_event(now);
+  const Instant now = environment_.clock.now();
+  begin_event(now);
   routing_.silence().find_reconnected(
       [this](MemberNumber member) { return !is_out_of_reach(member); }, now);
   // An answer to a request that has ended is a sign of life, too.
@@ -321,6 +330,8 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   routes.id = request.id;
   routes.member = self_.number;
   routes.epoch = watch_.view().epoch();
+  routes.clock = clock_;
+  routes.now = now.time_since_epoch();
   if (auto objection = why_not_serving()) {
     routes.answer = objection->answer;
     routes.detail = std::move(objection->detail);
@@ -331,8 +342,6 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   routes.cluster = map.cluster;
   routes.dc = self.labels.dc;
   routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
-  routes.clock = clock_;
-  routes.now = now.time_since_epoch();
   routes.has_ring = request.with_ring;
   if (request.with_ring) routes.ring = ring_for_client(map, routes.dc, access);
   outbox_.add(client, routes);
@@ -369,17 +378,24 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
 /// would hardly finish, and the requests behind it would be late, too.
 template <typename Request>
 bool CoordinatorService::is_in_time(PeerId client, Request* request, Instant now) {
-  if (request->clock != clock_ || KV_PLANTED(begin_late_puts)) return true;
-  if (request->until <= now.time_since_epoch() + request->time_left / 4) {
-    refuse<ReplyFor<Request>>(client, request->id, Answer::late, "its time was over");
-    return false;
-  }
-  const Duration left = std::min(request->time_left, request->until - now.time_since_epoch());
-  if constexpr (requires { request->begun_ago; }) request->begun_ago += request->time_left - left;
-  // Until its client retries, a read keeps its time, from which its patience with replicas derives.
   constexpr bool kMayWrite = requires {
     request->put;
   };
+  if (KV_PLANTED(begin_late_puts)) return true;
+  Duration until = request->until;
+  if (request->clock != clock_) {
+    const std::optional<Instant> since = pause_backlog_.since(now);
+    if (!kMayWrite || !since || KV_PLANTED(trust_backlog_after_pause)) return true;
+    request->time_left = std::min(request->time_left, limits::request_timeout_max);
+    until = since->time_since_epoch() + request->time_left;
+  }
+  if (until <= now.time_since_epoch() + request->time_left / 4) {
+    refuse<ReplyFor<Request>>(client, request->id, Answer::late, "its time was over");
+    return false;
+  }
+  const Duration left = std::min(request->time_left, until - now.time_since_epoch());
+  if constexpr (requires { request->begun_ago; }) request->begun_ago += request->time_left - left;
+  // Until its client retries, a read keeps its time, from which its patience with replicas derives.
   if (kMayWrite || left < request->time_left / 3 * 2) request->time_left = left;
   return true;
 }
@@ -983,10 +999,8 @@ void CoordinatorService::hedge_late_gets(Instant now) {
 }
 
 void CoordinatorService::on_tick(Instant now) {
-  event_at_ = now;
+  begin_event(now);
   answering_ = 0;
-  wall_ = watch_.clock().wall();
-  routing_.silence().on_event(now);
   watch_.on_tick(now);
   admin_.on_tick(now);
   denials_.on_tick(now);

@@ -26,6 +26,7 @@
 #include "libkv/coordinator/denial_log.h"
 #include "libkv/coordinator/group_desk.h"
 #include "libkv/coordinator/linearizable_keys.h"
+#include "libkv/coordinator/load/pause_backlog.h"
 #include "libkv/coordinator/load/request_admission.h"
 #include "libkv/coordinator/load/unsent_replies.h"
 #include "libkv/coordinator/plan/routing.h"
@@ -120,6 +121,7 @@ class CoordinatorService final : public LoopHandler {
     std::string detail;
   };
   std::optional<Objection> why_not_serving() const;
+  void begin_event(Instant now);
   void send_routes(PeerId client, const msg::GetRoutes& request, const ClientAccess* access,
                    Instant now);
   template <typename Request>
@@ -220,6 +222,7 @@ class CoordinatorService final : public LoopHandler {
   TrafficStats traffic_;
   RequestAdmission admission_;
   UnsentReplies unsent_{transport_, settings_.memory_bytes / 8};
+  PauseBacklog pause_backlog_;
   RetryBudget hedges_;
   struct Backlog {
     unsigned requests = 0;

@@ -248,6 +248,25 @@ http_status() {
   kill -KILL "${helpers[-1]}"
 }
 
+# bats test_tags=faults
+@test "a paused coordinator with another clock does not apply an old put of a client without routing" {
+  unshare --time true || skip 'there are no time namespaces'
+  start_hosts 3 --partitions 8
+  kv-keyspace create locks --kind cp
+  in_background unshare --time --monotonic 86400 --fork --kill-child "${as_client[@]}" KV_TIMEOUT=2s \
+    KV_ENDPOINT="$(endpoint_of 1 coordinator)" kv-http --ready-fd 4 4>ready
+  await 20 test -s ready
+  assert_equal "$(http_status /v1/locks/key -X PUT --data-binary first)" 204
+  counts puts >before
+  kv-cluster pause 1 kv-coordinator
+  assert_equal "$(http_status /v1/locks/key -X PUT --data-binary old)" 504
+  kv-put --endpoint "$(endpoint_of 2 coordinator)" --keyspace locks key new
+  kv-cluster resume 1 kv-coordinator
+  await 20 has_served puts 2
+  assert_equal "$(http_status /v1/locks/key) $(<body)" '200 new'
+  kill -KILL "${helpers[-1]}"
+}
+
 # bats test_tags=drill, heavy
 @test "clients of three members load nine evenly, and outlive the first three without a failed request" {
   export KV_TIMER_SPEEDUP=1

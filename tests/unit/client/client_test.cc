@@ -393,6 +393,8 @@ struct FakeCoordinator : Answers {
     routes.id = probe.id;
     routes.member = number;
     routes.dc = std::to_string(number);
+    routes.clock = clock_name;
+    routes.now = Duration(probe.id) + 24h;
     routes.has_ring = probe.with_ring;
     routes.ring.members.push_back({number, endpoint()});
     told.add(routes);
@@ -401,6 +403,7 @@ struct FakeCoordinator : Answers {
   const MemberNumber number;
   State state = State::running;  ///< While it is paused, no handshake ends.
   bool is_full = false;          ///< Its sockets take no bytes.
+  uint64_t clock_name = 0;       ///< If set, it is on another host, whose clock is a day ahead.
   int crashes = 0;
 };
 
@@ -430,7 +433,7 @@ class FakeSocket final : public ClientSocket {
   int fd() const override { return -1; }
   bool wants_write() const override { return peer_.is_full; }
   size_t unsent_bytes() const override { return 0; }
-  bool is_tcp() const override { return false; }
+  bool is_tcp() const override { return peer_.clock_name != 0; }
   bool is_looking_up() const override { return false; }
   const std::string& chosen_address() const override { return no_address_; }
   bool is_local() const override { return false; }
@@ -516,6 +519,26 @@ class AbsentCallerTest : public ::testing::Test, public ClientNetwork {
   std::optional<Answer> put_answer;
   std::optional<Client> client;
 };
+
+TEST_F(AbsentCallerTest, AfterOneReplyAPutHasADeadlineOnItsCoordinatorsClock) {
+  home.clock_name = 9;
+  for (const bool routes : {false, true}) {
+    client.emplace(
+        ClientOptions{
+            .endpoints = {home.endpoint()}, .routing = {.enabled = routes}, .network = this},
+        clock, 7);
+    be_absent_for(0s);
+    run_for(10ms);
+    clock.time += 3s;
+    home.puts.clear();
+    start_put(3s);
+    ASSERT_EQ(home.puts.size(), 1U);
+    EXPECT_EQ(home.puts[0].clock, 9U);
+    const Duration left = home.puts[0].until - 24h - clock.time.time_since_epoch();
+    EXPECT_GT(left, 900ms);
+    EXPECT_LE(left, 1s);
+  }
+}
 
 TEST_F(AbsentCallerTest, ShortAbsencesDoNotProlongTheWaitForADeadHome) {
   start({home.endpoint(), away.endpoint()}, /*pauses_timeouts=*/false);

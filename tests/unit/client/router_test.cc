@@ -527,9 +527,11 @@ TEST(Router, ASecondAddressOfANameComesBeforeTheNextEndpoint) {
   }
 }
 
-TEST(ClockOffset, AReplyThatWasReadLateCostsHalfOfTheTimeAtMost) {
+TEST(ClockOffset, AReplyThatWasReadLateCostsOneRefusalAndThenHalfOfTheTimeAtMost) {
   ClockOffset offset;
   offset.add({7, 100s, Instant(0s), Instant(30s)});
+  EXPECT_EQ(offset.convert(Instant(32s), Instant(30s)), 102s) << "the coordinator may have paused";
+  offset.on_refusal();
   EXPECT_EQ(offset.convert(Instant(32s), Instant(30s)), 131s);
   offset.add({7, 140s, Instant(40s), Instant(40s + 2ms)});
   EXPECT_EQ(offset.convert(Instant(42s), Instant(40s + 2ms)), 142s - 2ms);

@@ -372,6 +372,48 @@ TEST_F(CoordinatorServiceTest, APutWhoseTimeIsOverIsNotBegun) {
   EXPECT_EQ(mints.size(), 2u) << "another host's clock says nothing here";
 }
 
+TEST_F(CoordinatorServiceTest, AfterAPauseAPutWithoutADeadlineCountsAsSentBeforeIt) {
+  CoordinatorSettings settings;
+  settings.clock = 5;
+  start(settings);
+  scheduler.run_until(scheduler.now() + 10s);
+  put(1, 10);
+  put(2, 10, 100h, 6);
+  EXPECT_EQ(puts[1].answer, Answer::late);
+  EXPECT_EQ(puts[2].answer, Answer::late);
+  put(3, 10, scheduler.now().time_since_epoch() + 5s, 5);
+  EXPECT_EQ(mints.size(), 1U) << "its deadline proves that it is new";
+  refuse_all();
+  for (int i = 0; i < 51; ++i) {
+    scheduler.run_until(scheduler.now() + 10ms);
+    tick_after(0s);
+  }
+  put(4, 10);
+  EXPECT_NE(puts[4].answer, Answer::late) << "the backlog has been read";
+}
+
+TEST_F(CoordinatorServiceTest, APauseThatLeavesAPutEnoughTimeDoesNotRefuseIt) {
+  start({});
+  scheduler.run_until(scheduler.now() + 3s);
+  put(1, 10);
+  EXPECT_EQ(mints.size(), 1U);
+}
+
+TEST(PauseBacklog, OutlastsFurtherPausesButNotSteadyThrottling) {
+  PauseBacklog backlog;
+  const Instant begin(1h);
+  backlog.on_pause(begin, 10s, begin + 10s);
+  backlog.on_pause(begin + 10s, 20s, begin + 30s);
+  backlog.on_pause(begin + 30s, 1s, begin + 31s);
+  Instant now = begin + 31s;
+  EXPECT_EQ(backlog.since(now + 400ms), begin);
+  for (int i = 0; i < 7; ++i) {
+    now += 100ms;
+    backlog.on_pause(now - 90ms, 90ms, now);
+  }
+  EXPECT_GT(backlog.since(now).value_or(now), now - 400ms);
+}
+
 TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
   CoordinatorSettings settings;
   settings.memory_bytes = 4'000'000;
