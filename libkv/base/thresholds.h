@@ -25,6 +25,8 @@ struct Thresholds {
   size_t redis_batch_reply_bytes = 4U << 20;
   /// A connection's window is such that replies like the latest one would take about this much.
   size_t redis_pipeline_bytes = 8U << 20;
+  /// A connection begins no command while this much of its replies is unread.
+  size_t redis_unread_reply_bytes = 1U << 20;
   /// A command or MULTI with more arguments runs alone on its connection, and its keys are started
   /// a few at a time.
   size_t redis_bulk_arguments = 1024;
@@ -61,8 +63,11 @@ struct Thresholds {
   /// The gets with which it does that.
   size_t chase_gets_at_once = 128;
 
-  // Frames between daemons.
+  // Frames.
 
+  /// A client sends this many requests before its turn ends. Fewer are not worth a frame and a wake
+  /// of their own.
+  size_t client_early_requests = 32;
   /// A frame of this size is sent without waiting for further messages.
   size_t frame_bytes = limits::frame_bytes_target;
   /// A smaller frame is not compressed.
@@ -102,6 +107,8 @@ struct Thresholds {
   size_t recent_promises = 20'000;
   /// The replaced puts that are recognised if they arrive again. As many older ones are kept, too.
   size_t dropped_puts = 196'608;
+  /// The puts whose earlier attempts are refused. A search for a further one gets no sure answer.
+  size_t refused_puts = limits::refused_puts_max;
   /// Large answers and pages of scans wait while their receiver has left this much unread.
   size_t untaken_bytes = 8U << 20;
   /// An answer up to this size never waits.

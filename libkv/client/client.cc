@@ -20,8 +20,6 @@ namespace kv {
 namespace {
 /// Of a request's id: its tries count in these.
 constexpr unsigned kTryBits = 8;
-/// Fewer requests are not worth a frame and a wake of their own.
-constexpr size_t kEarlyRequestsMin = 32;
 constexpr size_t kFramesInFlight = 4;
 /// After so long without a turn, a request first checks all connections. No coordinator restarts
 /// faster, and a busy client saves the system calls.
@@ -229,7 +227,7 @@ void Client::launch(ClientMessage&& message, std::function<void(ClientReply)>&& 
 /// the other. Several frames keep them busy at the same time.
 void Client::send_early(size_t endpoint) {
   if (connections_[endpoint].gathered.size() <
-      std::max(kEarlyRequestsMin, requests_.size() / kFramesInFlight))
+      std::max(thresholds.client_early_requests, requests_.size() / kFramesInFlight))
     return;
   // Failures are left to flush(), as start() calls nobody back.
   if (connections_[endpoint].link.is_hung_up() || !connections_[endpoint].link.may_write()) return;

@@ -19,6 +19,7 @@
 #include <poll.h>
 
 #include "libkv/base/environment.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/client/client_network.h"
 #include "libkv/wire/frame_codec.h"
 
@@ -125,7 +126,7 @@ class CoordinatorLink {
 template <typename Message>
 void CoordinatorLink::gather(const Message& message) {
   gathered_.add(message);
-  if (gathered_.bytes() >= limits::frame_bytes_target) waiting_.push_back(gathered_.take({}));
+  if (gathered_.bytes() >= thresholds.frame_bytes) waiting_.push_back(gathered_.take({}));
 }
 
 }  // namespace kv

@@ -24,6 +24,7 @@ struct ThresholdRange {
   ThresholdRange {                     \
 #name, &Thresholds::name, min, max \
   }
+/// Add a new one at the end, so that pinned seeds keep their other values.
 inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(redis_decoded_bytes_min, 1, 2048),
     KV_THRESHOLD(redis_uncounted_write_bytes, 1, 512),
@@ -83,6 +84,9 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(table_loop_read_bytes, 64, 2048),
     KV_THRESHOLD(cache_large_block_bytes, 64, 2048),
     KV_THRESHOLD(compression_trial_blocks, 1, 4),
+    KV_THRESHOLD(redis_unread_reply_bytes, 1, 1024),
+    KV_THRESHOLD(client_early_requests, 1, 4),
+    KV_THRESHOLD(refused_puts, 16, 512),
 };
 #undef KV_THRESHOLD
 static_assert(kThresholdRanges.size() * sizeof(size_t) == sizeof(Thresholds),

@@ -24,7 +24,7 @@ ReplicaCore::ReplicaCore(Environment& the_environment, Engine& the_engine, MetaS
       random(the_environment.entropy()),
       incarnation(std::move(the_incarnation)),
       turns(the_engine, the_settings.parked_steps_max),
-      puts(the_environment.clock, {thresholds.dropped_puts, limits::refused_puts_max}),
+      puts(the_environment.clock, {thresholds.dropped_puts, thresholds.refused_puts}),
       // A first start sees every record arrive, also those that were deleted before it.
       partitions(the_member, incarnation.start_number() <= 1
                                  ? std::nullopt

@@ -12,7 +12,6 @@ namespace {
 constexpr size_t kWindowMax = 512;
 constexpr size_t kCostlyWeight = 32;
 constexpr size_t kSmallReplyBytes = 4096;
-constexpr size_t kUnreadBytesMax = 1u << 20;
 constexpr size_t kReadAheadBytes = 64u << 10;
 constexpr size_t kArgumentsMax = 1U << 20;
 constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
@@ -56,7 +55,7 @@ void Conversation::receive(BytesView bytes) {
 }
 
 bool Conversation::is_blocked_by_output() const {
-  return output().size() >= kUnreadBytesMax;
+  return output().size() >= thresholds.redis_unread_reply_bytes;
 }
 
 bool Conversation::wants_input() const {
