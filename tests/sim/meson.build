@@ -87,7 +87,9 @@ foreach row : [
     ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],
     ['redis', 1, 12, 200, 5], ['redis_races', 1, 16, 400, 2], ['redis_caches', 1, 8, 200, 5],
     ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
-    ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12]]
+    ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12],
+    ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
+    ['failed_copies', 1, 2, 40, 10], ['old_clients', 1, 1, 30, 10]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.
@@ -104,10 +106,9 @@ runs += [['mutual-cover', 35, 1, 1, 8, ['--world', 'dark']]]
 runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
 # Few seeds draw these faults together.
 runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']],
-  ['removals', 1, 5, 30, 3, ['--world', 'mishaps', '--only', 'keyspace_drop,keyspace_empty,stall,loss']],
   ['lww-retries', 1, 5, 100, 10, ['--world', 'lww', '--only', 'loss,straggling,clock_jump,daemon_kill']],
   ['damaged-copies', 1, 1, 20, 12, ['--world', 'copies', '--only', 'rot,daemon_kill,member_change']],
-  ['failed-copies', 1, 1, 20, 10, ['--world', 'copies', '--only', 'failed_calls,full_disk,member_change,wipe']],
+  ['full-copies', 1, 1, 20, 10, ['--world', 'copies', '--only', 'full_disk,member_change,wipe']],
   ['slow-commands', 1, 2, 30, 12, ['--world', 'commands', '--only', 'slow_link,daemon_kill']]]
 # Long runs have applications that are idle for minutes.
 runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],

@@ -305,12 +305,12 @@ void Mishaps::remove_keys(bool drops) {
   const SimCluster::Mark before = cluster_.mark();
   Status removed;
   bool is_known_to_all = false;
-  // Requests must be in flight when their coordinators learn of it.
-  if (random_.chance(0.5))
-    admin_.before_next_proposal([this] {
-      for (const auto& member : cluster_.members()) member->stall(DaemonKind::node, 500ms);
-      cluster_.run_for(100ms);
-    });
+  // A coordinator's requests wait for one new map, and it then learns of both changes at once.
+  if (nemesis_.has(FaultClass::map_change)) {
+    pick_member()->stall(DaemonKind::gossip, 500ms);
+    cluster_.rotate_slots(*pick_member(), random_.next());
+    cluster_.run_for(100ms);
+  }
   if (drops) {
     removed = drop_keyspace(session, keyspace.name, id, messages);
   } else if (const auto late = empty_keyspace(session, keyspace.name, id, messages)) {
@@ -318,7 +318,6 @@ void Mishaps::remove_keys(bool drops) {
   } else {
     removed = fail(late.error());
   }
-  admin_.before_next_proposal(nullptr);
   cluster_.trace().info("keys_removed", {{"of", keyspace.name}, {"how", outcome_of(removed)}});
   if (removed || may_have_changed(removed.error())) cluster_.excuse(keyspace.name, before);
   if (is_known_to_all) cluster_.use_new_keys(keyspace.name);

@@ -169,7 +169,7 @@ void Nemesis::strike(FaultClass fault) {
     case FaultClass::rot:
       return destroy(fault);
     case FaultClass::sync_failure:
-      return fail_calls();
+      return fail_calls(any_member());
     case FaultClass::slow_disk:
       return slow_a_disk();
     case FaultClass::slow_link:
@@ -512,12 +512,16 @@ void Nemesis::destroy(SimMember& member, FaultClass fault, Duration down_max) {
     return start_later(member, between(50ms, 1s));
   }
   count(fault);
-  if (fault == FaultClass::rot) return rot_a_block(member);
+  if (fault == FaultClass::rot) {
+    for (unsigned i = 0; i < world_.rotten_blocks; ++i) rot_a_block(member);
+    return;
+  }
   note_store_lost(member);
   note_destroyed(member);
   down_[member.number()] = true;
   if (fault == FaultClass::wipe) {
     member.wipe();
+    if (has(FaultClass::sync_failure)) fail_calls_in_refill(member);
   } else {
     member.roll_back(snapshots_.at(member.number()).image);
   }
@@ -597,8 +601,7 @@ void Nemesis::rot_a_block(SimMember& member) {
 
 /// A call fails once, most often a sync; daemons that write nothing more are started again by their
 /// supervisor.
-void Nemesis::fail_calls() {
-  SimMember& member = any_member();
+void Nemesis::fail_calls(SimMember& member) {
   if (down_[member.number()] || !member.runs_all()) return;
   count(FaultClass::sync_failure);
   static constexpr std::array kKinds = {
@@ -609,6 +612,16 @@ void Nemesis::fail_calls() {
   member.disk().fail_nth(1 + random_.below(5), kKinds[random_.below(kKinds.size())], false);
   cluster_.trace().info("calls_fail", {{"member", member.number()}});
   restart_later(member, between(500ms, 3s));
+}
+
+/// A refill of so few keys is too short for a failure at a random moment to meet it.
+void Nemesis::fail_calls_in_refill(SimMember& member) {
+  cluster_.scheduler().after(1ms, [this, &member, alive = alive_] {
+    if (!*alive || !running_ || destroyed_ != &member) return;
+    const Replica* replica = member.replica();
+    if (replica != nullptr && replica->counters().records_ingested > 0) return fail_calls(member);
+    fail_calls_in_refill(member);
+  });
 }
 
 void Nemesis::fill_a_disk() {

@@ -118,7 +118,8 @@ class Nemesis {
   void destroy(FaultClass fault);
   void destroy(SimMember& member, FaultClass fault, Duration down_max);
   void rot_a_block(SimMember& member);
-  void fail_calls();
+  void fail_calls(SimMember& member);
+  void fail_calls_in_refill(SimMember& member);
   void fill_a_disk();
   void change_map();
   void change_members();

@@ -310,7 +310,8 @@ void SimClient::perform(ClientActions actions, Instant now) {
     if (actions.wake_at) wake_ = *actions.wake_at;
     if (actions.reply) return over(*actions.reply, now);
     if (!actions.send) return;
-    const ClientActions::ToCoordinator send = *actions.send;
+    ClientActions::ToCoordinator send = *actions.send;
+    if (!options_.sets_deadlines) std::visit([](auto& each) { each.clock = 0; }, send.message);
     if (routing_.send(send.endpoint, send.message, now)) return;
     actions = {};
     request_->on_connect_failed(send.endpoint, {ErrorKind::unavailable, "nobody listens"}, now,

@@ -39,8 +39,9 @@ struct SimClientOptions {
   bool only_pauses = false;                     ///< Then no request may fail, or count a fallback.
   std::string keyspace = {};                    ///< To which most requests go.
   TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.
-  bool routes = false;                          ///< It learns the ring (sim_routing.h).
-  double huge_values = 0;                       ///< The share of values that have over 64 KiB.
+  bool sets_deadlines = true;
+  bool routes = false;     ///< It learns the ring (sim_routing.h).
+  double huge_values = 0;  ///< The share of values that have over 64 KiB.
   Duration ttl_max = 30s;
   SimCommand* command = nullptr;  ///< If set, its Client carries the requests.
 };

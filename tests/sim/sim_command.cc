@@ -14,8 +14,7 @@ SimApplicationOptions draw_command(SimCluster& cluster, SimHost host, uint64_t s
     options.listed.push_back(members[(seed % members.size() + i) % members.size()].number);
   options.routes = random.chance(0.5);
   options.pauses_timeouts = true;
-  // Without a deadline on the coordinator's clock, a put may apply late (kv-consistency(7)).
-  options.sockets.clock = kSimClock;
+  if (seed % 4 == 0) options.sockets.clock = kSimClock;
   if (random.chance(0.5)) options.sockets.buffer_bytes = size_t{256} << random.below(6);
   return options;
 }

@@ -44,8 +44,9 @@ const SimWorld& world_for(const SimRunOptions& options) {
 
 /// Returns the classes of faults in place of the world's; empty: the world's.
 std::string faults_for(const SimRunOptions& options) {
-  const bool draws = options.only.empty() && world_for(options).has_mishaps;
-  return draws ? draw_mishaps(options.seed) : options.only;
+  const SimWorld& world = world_for(options);
+  if (!options.only.empty() || !world.has_mishaps) return options.only;
+  return *world.faults != '\0' ? world.faults : draw_mishaps(options.seed);
 }
 
 class SimRun {
@@ -178,6 +179,7 @@ void SimRun::make_clients() {
     options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
     options.routes = options_.routes;
+    options.sets_deadlines = world_.sets_deadlines;
     options.only_pauses = world_.only_pauses;
     options.transactions = transactions_.get();
     options.huge_values = world_.huge_values;

@@ -793,6 +793,86 @@ SimWorld commands() {
   return world;
 }
 
+/// Keyspaces are emptied and dropped under requests for a few contended keys.
+SimWorld removals() {
+  SimWorld world = mishaps();
+  world.name = "removals";
+  world.faults = "keyspace_drop,keyspace_empty,map_change";
+  world.members_min = world.members_max = 4;
+  world.outsiders = 0;
+  world.memory_engine = 0.8;
+  world.big_values = 0;
+  world.clients_min = 15;
+  world.clients_max = 20;
+  world.keys_min = 2;
+  world.keys_max = 6;
+  return world;
+}
+
+/// After a blackout, the members that return disagree about the time while values expire.
+SimWorld disputes() {
+  SimWorld world = mishaps();
+  world.name = "disputes";
+  world.faults = "wrong_clock,blackout";
+  world.members_max = 3;
+  world.transactions = true;
+  world.keyspace = "cp";
+  world.keys_min = 3;
+  world.keys_max = 5;
+  world.expiries = 0.5;
+  return world;
+}
+
+/// The replicas of cp keys answer from different purge rounds.
+SimWorld cp_rounds() {
+  SimWorld world = rounds();
+  world.name = "cp_rounds";
+  world.registers = true;
+  world.keyspace = "cp";
+  world.network_share = 0.4;
+  world.keys_min = 100;
+  world.keys_max = 200;
+  world.deletes = 0.5;
+  return world;
+}
+
+/// Blocks rot on a member that holds hints, and scans meet them.
+SimWorld damaged_hints() {
+  SimWorld world = rot();
+  world.name = "damaged_hints";
+  world.faults = "rot,partition";
+  world.between_two_share = 0.9;
+  world.strike_pause_max = 2s;
+  world.rotten_blocks = 20;
+  world.members_min = world.members_max = 4;
+  world.keyspace = "default";
+  world.scans = 0.1;
+  world.client_pause_max = 60ms;
+  return world;
+}
+
+/// Calls fail on a member while it takes copied tables.
+SimWorld failed_copies() {
+  SimWorld world = copies();
+  world.name = "failed_copies";
+  world.faults = "wipe,failed_calls";
+  world.outsiders = 0;
+  world.client_pause_max = 100ms;
+  return world;
+}
+
+/// Clients set no deadlines, and their tries wait in the sockets of paused coordinators.
+SimWorld old_clients() {
+  SimWorld world = retries();
+  world.name = "old_clients";
+  world.faults = "stall,partition,daemon_kill";
+  world.sets_deadlines = false;
+  world.memory_engine = 1;
+  world.clients_min = 40;
+  world.clients_max = 60;
+  return world;
+}
+
 const std::vector<SimWorld>& worlds() {
   static const std::vector<SimWorld> all = {any(),
                                             hints(),
@@ -847,7 +927,13 @@ const std::vector<SimWorld>& worlds() {
                                             limited_transactions(),
                                             log_damage(),
                                             blocked_commands(),
-                                            commands()};
+                                            commands(),
+                                            removals(),
+                                            disputes(),
+                                            cp_rounds(),
+                                            damaged_hints(),
+                                            failed_copies(),
+                                            old_clients()};
   return all;
 }
 

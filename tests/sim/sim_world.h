@@ -50,7 +50,9 @@ struct SimWorld {
   bool has_chores = false;         ///< An operator works beside the clients (operator_chores.h).
   bool has_small_budgets = false;  ///< The kv-nodes take few hints, siblings and waiting writes.
   bool kills_only_coordinators = false;  ///< The fault `daemon_kill` spares the other daemons.
-  bool rots_logs = false;  ///< The fault `rot` damages the log, and the member then restarts.
+  bool rots_logs = false;      ///< The fault `rot` damages the log, and the member then restarts.
+  bool sets_deadlines = true;  ///< The clients know their coordinators' clocks.
+  unsigned rotten_blocks = 1;  ///< Each fault `rot` damages this many.
   unsigned commands = 0;   ///< If there are any, they carry the clients' requests (sim_command.h).
   double huge_values = 0;  ///< The share of values that have over 64 KiB.
   const char* favoured_thresholds = nullptr;  ///< Most of those with this prefix are lowered.
