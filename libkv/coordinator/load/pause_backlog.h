@@ -18,10 +18,11 @@ class PauseBacklog {
  public:
   /// The process had no event between `last_event` and `now`, which is `pause` later than planned.
   void on_pause(Instant last_event, Duration pause, Instant now) {
+    if (pause <= kBusyMax) return;
     if (now - pause >= read_by_) {
       since_ = last_event;
       longest_pause_ = {};
-    } else if (pause > kThrottlingMax) {
+    } else {
       read_by_ += pause;
     }
     // A process that pauses all the time must not keep its backlog for ever.
@@ -37,8 +38,8 @@ class PauseBacklog {
 
  private:
   static constexpr Duration kReadTimeMax = 500ms;
-  /// A limit on processor time causes pauses up to this length. They do not prolong the refusals.
-  static constexpr Duration kThrottlingMax = 200ms;
+  /// A busy or throttled process is late by up to this much, and refusals would add to its load.
+  static constexpr Duration kBusyMax = 200ms;
 
   Instant since_{};
   Duration longest_pause_{};

@@ -411,7 +411,7 @@ TEST(PauseBacklog, OutlastsFurtherPausesButNotSteadyThrottling) {
     now += 100ms;
     backlog.on_pause(now - 90ms, 90ms, now);
   }
-  EXPECT_GT(backlog.since(now).value_or(now), now - 400ms);
+  EXPECT_FALSE(backlog.since(now));
 }
 
 TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
