@@ -148,9 +148,9 @@ every member that is not dead has reported it.
 	_/proc/sys/kernel/random/boot\_id_ as a number, multiply it by 65536, and XOR it with the inode of _/proc/self/ns/time_. A
 	client on another host can use the clock that *Routes* reports.
 
-	After a pause of over 200 ms, a put or transaction without such a deadline counts as sent when the pause began, and so may
-	be answered with _late_. That lasts for a quarter of the pause, and at most half a second unless it pauses again. Retry such a
-	write.
+	If the coordinator was paused for over 200 ms, a put or transaction without such a deadline counts as sent when the pause began.
+	It may then be answered with _late_, and can be retried. That lasts for a quarter of the pause, and for at most half a second
+	of the coordinator's running time.
 
 *Quorums*
 	_r_ and _w_ are 1 to N, or 0 for the keyspace's setting, 255 for all replicas, 254 for a majority, 253 for a majority in the

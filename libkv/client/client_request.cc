@@ -200,6 +200,7 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   set_deadline(setting_.router->deadline_at(endpoint, put != nullptr ? *due_ : deadline_, now),
                &message);
   tries_.push_back({endpoint, true, *due_});
+  tries_.back().knew_clock = setting_.router->knows_clock(endpoint);
   awaited_ = true;
   sent_ = now;
   wake(actions);
@@ -290,6 +291,8 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   its_try.may_be_answered = false;
   const bool is_overloaded = answer == Answer::busy && detail->starts_with(kOverloaded);
   its_try.met_overload = is_overloaded || answer == Answer::late;
+  if (answer == Answer::late && its_try.knew_clock)
+    setting_.router->on_deadline_refused(its_try.endpoint);
   if (its_try.met_overload) {
     setting_.router->on_overloaded(its_try.endpoint, now);
   } else {

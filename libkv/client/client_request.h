@@ -117,7 +117,8 @@ class ClientRequest {
     bool is_unsent = false;
     bool met_overload = false;
     bool met_old_connection = false;
-    bool is_stale = false;  ///< Its endpoint's number may stand for a new connection.
+    bool is_stale = false;    ///< Its endpoint's number may stand for a new connection.
+    bool knew_clock = false;  ///< Its deadline is on its coordinator's clock.
   };
   /// The rounds in which the tries have reportedly made a linearizable change.
   struct Rounds {

@@ -53,7 +53,7 @@ class ClockOffset {
   Duration convert(Instant deadline, Instant now) const {
     const Duration left = deadline - now;
     // A reading that spans a pause of the coordinator would put the deadline far too late.
-    if (uncertainty() > left && !was_refused_)
+    if (uncertainty() > left / 2 && !was_refused_)
       return deadline.time_since_epoch() + least_ - std::min(drift(now), left / 4);
     // If the clocks have drifted further, the write is refused, and the client asks again.
     return deadline.time_since_epoch() +

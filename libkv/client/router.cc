@@ -271,7 +271,6 @@ void Router::on_overloaded(size_t coordinator, Instant now) {
   Connection& connection = coordinators_[coordinator].connection;
   connection.next_probe.until = std::min(connection.next_probe.until, now);
   connection.next_clock_probe = {};
-  connection.offset.on_refusal();
 }
 
 void Router::on_failed(const ClientMessage& request, size_t coordinator, Instant now) {

@@ -123,6 +123,10 @@ class Router {
   /// The coordinator has refused a try for overload, or as late. It gets fewer reads for a while,
   /// and its clock is read again.
   void on_overloaded(size_t coordinator, Instant now);
+  /// It has refused a try whose deadline was converted to its clock as late.
+  void on_deadline_refused(size_t coordinator) {
+    coordinators_[coordinator].connection.offset.on_refusal();
+  }
   /// Returns true if the coordinator has served the request's keyspace after `since`.
   bool has_served(const ClientMessage& request, size_t coordinator, Instant since) const;
   /// For retries while a coordinator works, but is slow or overloaded.

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "libkv/base/time.h"
 
@@ -19,31 +20,31 @@ class PauseBacklog {
   /// The process had no event between `last_event` and `now`, which is `pause` later than planned.
   void on_pause(Instant last_event, Duration pause, Instant now) {
     if (pause <= kBusyMax) return;
-    if (now - pause >= read_by_) {
-      since_ = last_event;
-      longest_pause_ = {};
-    } else {
-      read_by_ += pause;
-    }
-    // A process that pauses all the time must not keep its backlog for ever.
-    if (pause <= longest_pause_) return;
-    longest_pause_ = pause;
-    read_by_ = std::max(read_by_, now + std::min(pause / 4, kReadTimeMax));
+    // Each window ends after a bounded running time, even if the process pauses again and again.
+    std::erase_if(windows_, [&](const Window& window) { return window.end <= now - pause; });
+    for (Window& window : windows_) window.end += pause;
+    if (windows_.size() == kWindowsMax) windows_.erase(windows_.begin());
+    windows_.push_back({last_event, now + std::min(pause / 4, kReadTimeMax)});
   }
 
   /// Returns when a request that is read now may have arrived, or nothing if there is no backlog.
   std::optional<Instant> since(Instant now) const {
-    return now < read_by_ ? std::optional(since_) : std::nullopt;
+    for (const Window& window : windows_)
+      if (now < window.end) return window.since;
+    return std::nullopt;
   }
 
  private:
   static constexpr Duration kReadTimeMax = 500ms;
   /// A busy or throttled process is late by up to this much, and refusals would add to its load.
   static constexpr Duration kBusyMax = 200ms;
+  static constexpr size_t kWindowsMax = 4;
 
-  Instant since_{};
-  Duration longest_pause_{};
-  Instant read_by_{};
+  struct Window {
+    Instant since{};
+    Instant end{};
+  };
+  std::vector<Window> windows_;  ///< One for each recent pause, the oldest first.
 };
 
 }  // namespace kv

@@ -399,6 +399,15 @@ TEST_F(CoordinatorServiceTest, APauseThatLeavesAPutEnoughTimeDoesNotRefuseIt) {
   EXPECT_EQ(mints.size(), 1U);
 }
 
+TEST(PauseBacklog, APauseAtTheEndOfAWindowGetsItsOwn) {
+  PauseBacklog backlog;
+  const Instant first(1h), second = first + 10s + 499ms;
+  backlog.on_pause(first, 10s, first + 10s);
+  backlog.on_pause(second, 9s, second + 9s);
+  EXPECT_EQ(backlog.since(second + 9s), first);
+  EXPECT_EQ(backlog.since(second + 9s + 400ms), second);
+}
+
 TEST(PauseBacklog, OutlastsFurtherPausesButNotSteadyThrottling) {
   PauseBacklog backlog;
   const Instant begin(1h);
