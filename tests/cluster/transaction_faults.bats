@@ -112,7 +112,7 @@ strand_transactions() {
   seq -f 'bench:%012g' 0 99 >names
   seq 100 | paste names - >records
   kv-put --tsv <records
-  local member round=0
+  local member round=0 settled=0
   touch steps
   for member in 1 2 3; do kv-cluster stop "$member" kv-repair; done
   while ((round < 3 || $(sort -u steps | wc -l) < 4)); do
@@ -125,8 +125,10 @@ strand_transactions() {
       2) kv-put --tsv <records && kv-scan --tsv | tee found | cmp - records ;;
     esac
     assert_equal "$(cut -f 2 found | sort -n)" "$(seq 100)"
+    # The next round restarts the coordinator that has counted them, and may strand no intent.
+    settled=$((settled + $(metric_sum kv_coordinator_intents_settled_total)))
   done
-  (($(metric_sum kv_coordinator_intents_settled_total) > 0))
+  ((settled > 0))
 
   # Nobody reads these keys, and the kv-nodes have restarted since they stored the intents.
   strand_transactions
