@@ -174,7 +174,7 @@ every member that is not dead has reported it.
 
 	Three fields help the coordinator detect that the put was already applied. _in\_doubt_ is false only if every earlier try was
 	refused or could not be sent. _earlier\_left_ is the time until the earlier tries expire, and _begun\_ago_ is the time since
-	the first began.
+	the first began. If the retry has no deadline, the coordinator adds _timeout_ to that, for the time on its way.
 
 *The outcome of a write*
 	A write may have been stored if any try went unanswered, or was answered _unknown_ or _io_. Otherwise it was stored only if a

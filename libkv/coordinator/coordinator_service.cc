@@ -458,6 +458,10 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: they need a keyspace made with --kind cp");
+  // Without a deadline, nothing shows how long a retry was on its way. If it seemed younger than it
+  // is, a replica that has forgotten the earlier try would be sure that there was none.
+  if (request.in_doubt && request.clock != clock_)
+    request.begun_ago += std::clamp(request.timeout, Duration::zero(), limits::request_timeout_max);
   begin_keyed(put_groups_, settings_.put, client, std::move(request), keyspace, now);
 }
 
