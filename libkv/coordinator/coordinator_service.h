@@ -51,6 +51,7 @@ struct CoordinatorSettings {
   size_t memory_bytes = 2 * limits::operations_bytes_max;
   uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
   uint64_t clock = 0;                      ///< Which monotonic clock it reads (base/host_clock.h).
+  Duration busy_max = PauseBacklog::kBusyMax;  ///< A longer gap between two events is a pause.
   RoutingSettings routing;
   PutSettings put;
   GetSettings get;
@@ -222,7 +223,7 @@ class CoordinatorService final : public LoopHandler {
   TrafficStats traffic_;
   RequestAdmission admission_;
   UnsentReplies unsent_{transport_, settings_.memory_bytes / 8};
-  PauseBacklog pause_backlog_;
+  PauseBacklog pause_backlog_{settings_.busy_max};
   RetryBudget hedges_;
   struct Backlog {
     unsigned requests = 0;

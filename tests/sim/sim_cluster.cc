@@ -154,6 +154,7 @@ void SimCluster::make_members(const SimClusterOptions& options) {
       world.self.labels.dc = centre_name(centre_of(world.self.number));
       network_.place(world.self.number, centre_of(world.self.number));
     }
+    world.has_slow_processors = options.has_slow_processors;
     // With little patience, many attempts are aborted.
     if (options.transactions && options.seed % 4 != 0) world.patience = 200ms;
     world.has_small_budgets = options.has_small_budgets;

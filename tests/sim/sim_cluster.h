@@ -32,16 +32,17 @@ struct SimClusterOptions {
   unsigned centres = 1;       ///< With several, there are keyspaces with local quorums, too.
   unsigned partitions = 16;
   bool memory_engine = false;
-  Duration clocks_apart{0};   ///< Wall clocks differ by up to this.
-  double drift_max = 0;       ///< And run apart by up to this much a second.
-  bool trace = false;         ///< Print what happens.
-  std::string watched;        ///< And every message about this key.
-  bool registers = false;     ///< There is a linearizable keyspace, too.
-  bool transactions = false;  ///< It allows transactions.
-  bool lone = false;          ///< A strict keyspace with one copy.
-  bool grouped = false;       ///< As SimWorld says.
-  bool hasty_purges = false;  ///< The same.
-  bool all_purge = false;     ///< The same.
+  Duration clocks_apart{0};          ///< Wall clocks differ by up to this.
+  double drift_max = 0;              ///< And run apart by up to this much a second.
+  bool trace = false;                ///< Print what happens.
+  std::string watched;               ///< And every message about this key.
+  bool registers = false;            ///< There is a linearizable keyspace, too.
+  bool transactions = false;         ///< It allows transactions.
+  bool has_slow_processors = false;  ///< The daemons will be charged for their work.
+  bool lone = false;                 ///< A strict keyspace with one copy.
+  bool grouped = false;              ///< As SimWorld says.
+  bool hasty_purges = false;         ///< The same.
+  bool all_purge = false;            ///< The same.
   bool full_reserve = false;  ///< The disk reserve is as many log segments as in a real kv-node.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
   bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.

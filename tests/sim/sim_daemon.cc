@@ -35,6 +35,8 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
       CoordinatorSettings settings;
       settings.clock = kSimClock;
       settings.routing.patience = world.patience;
+      // A real coordinator reads its clock for each frame. Here, a turn's time passes in one piece.
+      if (world.has_slow_processors) settings.busy_max = 2s;
       other_ = std::make_unique<CoordinatorService>(environment_, process_, world.self, settings);
       return {};
     }

@@ -37,6 +37,7 @@ struct SimDaemonWorld {
   SimHost host = self.number;  ///< A copy of a member has another one.
   uint64_t disk_reserve_bytes = 8u << 10;
   Duration patience = limits::patience_default;
+  bool has_slow_processors = false;
   bool has_small_budgets = false;  ///< As SimWorld says.
 };
 

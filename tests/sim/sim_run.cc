@@ -122,6 +122,7 @@ SimClusterOptions SimRun::cluster_options() {
   if (world_.has_centres) options.centres = between(2, 3);
   options.registers = world_.registers;
   options.transactions = world_.transactions;
+  options.has_slow_processors = world_.tries_overload;
   options.hasty_purges = world_.hasty_purges;
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;

@@ -17,9 +17,14 @@ namespace kv {
 
 class PauseBacklog {
  public:
+  /// A busy or throttled process is late by up to this much, and refusals would add to its load.
+  static constexpr Duration kBusyMax = 200ms;
+
+  explicit PauseBacklog(Duration busy_max = kBusyMax) : busy_max_(busy_max) {}
+
   /// The process had no event between `last_event` and `now`, which is `pause` later than planned.
   void on_pause(Instant last_event, Duration pause, Instant now) {
-    if (pause <= kBusyMax) return;
+    if (pause <= busy_max_) return;
     // Each window ends after a bounded running time, even if the process pauses again and again.
     std::erase_if(windows_, [&](const Window& window) { return window.end <= now - pause; });
     for (Window& window : windows_) window.end += pause;
@@ -36,14 +41,13 @@ class PauseBacklog {
 
  private:
   static constexpr Duration kReadTimeMax = 500ms;
-  /// A busy or throttled process is late by up to this much, and refusals would add to its load.
-  static constexpr Duration kBusyMax = 200ms;
   static constexpr size_t kWindowsMax = 4;
 
   struct Window {
     Instant since{};
     Instant end{};
   };
+  Duration busy_max_;
   std::vector<Window> windows_;  ///< One for each recent pause, the oldest first.
 };
 
