@@ -50,10 +50,11 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 	- If no replica reports the put and some cannot be asked, a strict put ends as *unknown*, but a sloppy put is applied again. A
 	  value that was deleted meanwhile may then come back (history 7). No acknowledged put is lost that way, except in an lww
 	  keyspace, where the repeated put has a new timestamp.
-	- An attempt that has no deadline may be executed late, and replace a newer write, if the network holds it back. After a pause,
-	  a coordinator of 0.6.0 refuses such attempts for a short time ("Deadlines" in *kv-protocol*(7)). A client on another host sets
-	  no deadline before the first reply on a connection or over a slow link, and before 0.6.0 it set one only with routing. A put
-	  of a contended cp key has none between two coordinators.
+	- In an ap keyspace, an attempt without a deadline may be applied again, and replace a newer write, if it arrives long after it was
+	  sent. A client on another host sets no deadline before the first reply on a connection, or over a
+	  slow link. Before 0.6.0 it set one only with routing. Two guards cover the usual delays: once a retry has succeeded, the client
+	  stops TCP from delivering earlier attempts, and a coordinator refuses them for a short time after a pause ("Deadlines" in
+	  *kv-protocol*(7)). Neither covers a proxy or a queue that holds the attempt back.
 
 *Corruption is detected*
 	A replica that reads a bad checksum counts as not having answered. Damage never appears as an old value or a missing key. If

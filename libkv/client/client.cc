@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <poll.h>
-#include <sys/socket.h>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/contains.h"
@@ -14,6 +13,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/wire/request_cost.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -43,6 +43,13 @@ AdmissionQueue::Settings window_settings(Clock& clock) {
 /// Returns true if the socket has not taken all that was written to it.
 bool has_backlog(const CoordinatorLink& link) {
   return link.is_open() && (link.awaited().value_or(pollfd()).events & POLLOUT) != 0;
+}
+
+/// Returns true if some bytes may not have reached the coordinator's host.
+bool has_undelivered(const CoordinatorLink& link) {
+  const std::optional<pollfd> socket = link.awaited();
+  return socket && link.is_open() && link.is_tcp() &&
+         (has_backlog(link) || sample_tcp(socket->fd).value_or(TcpSample()).unacknowledged > 0);
 }
 
 bool is_watch(const ClientMessage& message) {
@@ -146,7 +153,7 @@ void Client::excuse_callers_time() {
 void Client::withdraw_unsent(size_t endpoint) {
   Connection& connection = connections_[endpoint];
   // The answer to a heartbeat would otherwise push the frame out while the replies are read.
-  if (const auto socket = connection.link.awaited()) ::shutdown(socket->fd, SHUT_WR);
+  if (const auto socket = connection.link.awaited()) stop_sending(socket->fd);
   connection.link.stop_writing();
   connection.ended_in_absence = true;
 }
@@ -246,6 +253,7 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
     return;
   }
   if (actions.reply) {
+    withdraw_tries_without_deadline(*request, *actions.reply);
     const auto done = std::move(request->done);
     if (request->ticket) release(*request->ticket, *actions.reply);
     request_bytes_ -= request->bytes;
@@ -254,6 +262,23 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
     return;
   }
   if (actions.send) send(number, std::move(*actions.send));
+}
+
+/// No coordinator can refuse a try without a deadline. If TCP delivered it long after its retry has
+/// succeeded, it would replace later writes. The rounds of a cp key never make a change twice.
+void Client::withdraw_tries_without_deadline(const Request& request, const ClientReply& reply) {
+  const auto* done = std::get_if<msg::PutDone>(&reply);
+  if (done == nullptr || done->answer != Answer::ok || done->from_rounds) return;
+  for (const auto& [endpoint, next_number] : request.tries_without_deadline) {
+    const Connection& connection = connections_[endpoint];
+    // A reply to this request, or to one that was started later, shows that the try has arrived.
+    const bool has_arrived =
+        endpoint == request.last_endpoint || connection.highest_answered >= next_number;
+    if (has_arrived || !request.machine.awaits(endpoint) || !has_undelivered(connection.link))
+      continue;
+    withdraw_unsent(endpoint);
+    next_wake_ = clock_.now();
+  }
 }
 
 void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
@@ -269,6 +294,12 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
         if (link.may_be_slow(bytes)) request.clock = 0;
       },
       to.message);
+  if (const auto* put = std::get_if<msg::ClientPut>(&to.message)) {
+    Request& request = requests_.at(number);
+    request.last_endpoint = to.endpoint;
+    if (put->clock == 0 || !router_.knows_clock(to.endpoint))
+      request.tries_without_deadline.push_back({to.endpoint, requests_.next_number()});
+  }
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
     return cannot_connect(number, to.endpoint, link.silence());
@@ -578,8 +609,10 @@ struct Client::Receiver {
   template <typename Done>
   void take(Done& done) {
     count_answer();
-    client.connections_[endpoint].lacks_map = done.answer == Answer::no_map;
+    Connection& connection = client.connections_[endpoint];
     const msg::RequestId id = done.id;
+    connection.lacks_map = done.answer == Answer::no_map;
+    connection.highest_answered = std::max(connection.highest_answered, id >> kTryBits);
     client.on_reply(id, std::move(done));
   }
   void on(msg::Routes&& routes) {

@@ -149,6 +149,10 @@ class Client {
 
     void postpone(Duration time);
   };
+  struct SentTry {
+    size_t endpoint = 0;
+    uint64_t next_number = 0;  ///< Requests from this number on were started after it.
+  };
   struct Request {
     Request(const ClientRequestSettings& settings, const ClientRequest::Setting& setting,
             ClientMessage&& message)
@@ -163,6 +167,8 @@ class Client {
     std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
     std::optional<AdmissionQueue::Ticket> ticket;
     size_t bytes = 0;
+    size_t last_endpoint = 0;  ///< Only set for puts, like the next field.
+    InlineVector<SentTry, 1> tries_without_deadline;
   };
   struct Waiting {
     ClientMessage message;
@@ -173,6 +179,7 @@ class Client {
     CoordinatorLink link;
     std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
     size_t unanswered = 0;                ///< Requests and probes, written or not.
+    uint64_t highest_answered = 0;        ///< The highest number of a request that has a reply.
     bool lacks_map = false;               ///< Its last reply was no_map.
     /// It has ended while the caller had control, and still holds replies that must be read.
     bool ended_in_absence = false;
@@ -186,6 +193,7 @@ class Client {
   void note_return_to_caller();
   void excuse_callers_time();
   void withdraw_unsent(size_t endpoint);
+  void withdraw_tries_without_deadline(const Request& request, const ClientReply& reply);
   void release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply);
   void perform(uint64_t number, ClientActions&& actions);
   void send(uint64_t number, ClientActions::ToCoordinator&& to);

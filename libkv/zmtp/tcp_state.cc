@@ -41,6 +41,12 @@ bool connects_to_own_address(int descriptor) {
   return std::memcmp(&own, &peer, sizeof own) == 0;
 }
 
+void stop_sending(int descriptor) {
+  const linger reset{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+  ::shutdown(descriptor, SHUT_WR);
+}
+
 void tune_tcp(int descriptor) {
   const auto set = [descriptor](int level, int option, int64_t wide) {
     const int value = static_cast<int>(wide);

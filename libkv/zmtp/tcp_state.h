@@ -19,6 +19,9 @@ std::optional<TcpSample> sample_tcp(int descriptor);
 /// Returns true if both ends of the connection have the same IP address.
 bool connects_to_own_address(int descriptor);
 
+/// Nothing more can be written, and closing the socket discards what the kernel has not delivered.
+void stop_sending(int descriptor);
+
 /// Turns off Nagle's algorithm, and turns on the detection of a dead peer.
 void tune_tcp(int descriptor);
 

@@ -267,6 +267,18 @@ http_status() {
   kill -KILL "${helpers[-1]}"
 }
 
+@test "the first put of a connection is not left to TCP once it has been retried elsewhere" {
+  start_hosts 3 --partitions 8
+  first=$(endpoint_of 1 coordinator)
+  namespace=$(ip netns list | cut -d ' ' -f 1 | grep -e '-1$')
+  # The packets of the handshake are smaller.
+  ip netns exec "$namespace" nft -f - <<<"table inet wall { chain in { type filter hook input priority 0;
+    tcp dport ${first##*:} meta length > 900 counter drop; }; }"
+  "${as_client[@]}" kv-put --timeout 9s key "$(printf '%1000s' old)"
+  ip netns exec "$namespace" nft list table inet wall | grep 'counter packets [1-9]'
+  assert_equal "$(ss -Htn dst "${first#tcp://}" | awk '$3 > 1000')" ''
+}
+
 # bats test_tags=drill, heavy
 @test "clients of three members load nine evenly, and outlive the first three without a failed request" {
   export KV_TIMER_SPEEDUP=1
