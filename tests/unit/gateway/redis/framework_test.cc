@@ -491,19 +491,25 @@ TEST_F(FrameworkTest, ALargeCollectionIsDecodedOnlyWhenAnotherGatewayHasChangedI
 }
 
 TEST_F(FrameworkTest, ASnapshotDuringAPutDoesNotHideThatPut) {
-  run("sadd tag" + entry_names(2000));
-  send("sadd tag new");
-  step();
-  auto [put, on_put] = std::exchange(cluster_.sent, {}).at(0);
-  // A script with an undeclared key does not wait in that key's queue.
-  const auto reader = start_other("eval \"return redis.call('scard', ARGV[1])\" 0 tag");
-  while (!cluster_.sent.empty()) step();
-  ASSERT_EQ(reader->output(), ":2000\r\n");
-  on_put(cluster_.carry_out(put));
-  EXPECT_EQ(finish(), ":1");
-  EXPECT_EQ(run("sismember tag new"), ":1");
-  EXPECT_EQ(run("sadd tag newer"), ":1");
-  EXPECT_EQ(run("scard tag"), ":2002");
+  // After a relative expiry the queue does not know the key's state, and only the cache has it.
+  for (const char* add : {"sadd tag new",
+                          "eval \"redis.call('pexpire', KEYS[1], 99999) return redis.call('sadd', "
+                          "KEYS[1], 'new')\" 1 tag"}) {
+    run("del tag");
+    run("sadd tag" + entry_names(2000));
+    send(add);
+    step();
+    auto [put, on_put] = std::exchange(cluster_.sent, {}).at(0);
+    // A script with an undeclared key does not wait in that key's queue.
+    const auto reader = start_other("eval \"return redis.call('scard', ARGV[1])\" 0 tag");
+    while (!cluster_.sent.empty()) step();
+    ASSERT_EQ(reader->output(), ":2000\r\n");
+    on_put(cluster_.carry_out(put));
+    EXPECT_EQ(finish(), ":1");
+    EXPECT_EQ(run("sismember tag new"), ":1");
+    EXPECT_EQ(run("sadd tag newer"), ":1");
+    EXPECT_EQ(run("scard tag"), ":2002");
+  }
 }
 
 TEST_F(FrameworkTest, AValueWhosePutHasFailedIsNotRemembered) {
