@@ -63,6 +63,17 @@ struct Thresholds {
   /// The gets with which it does that.
   size_t chase_gets_at_once = 128;
 
+  // The choice of members.
+
+  /// A client with this many requests in flight sends its writes to few coordinators.
+  size_t client_batch_requests = 8;
+  /// With this many it uses all coordinators, because each still gets full frames.
+  size_t client_spread_requests = 128;
+  /// A client makes at least this many requests for each report of a coordinator's load.
+  size_t requests_per_report = 16;
+  /// The members' latencies are compared only after this many answers.
+  size_t compared_answers_min = 16;
+
   // Frames.
 
   /// A client sends this many requests before its turn ends. Fewer are not worth a frame and a wake
@@ -127,6 +138,8 @@ struct Thresholds {
   size_t promoted_hints = 64;
   /// The dead keys of a partition that one purge takes.
   size_t purge_page_keys = limits::purge_keys_max;
+  /// Scans must pass at least this many dead records of a partition to cause a purge.
+  size_t purge_passed_min = 256;
   /// The keys of a dropped keyspace that are removed at a time.
   size_t removal_page_keys = 256;
   /// A table of a copied partition ends at this size.

@@ -87,6 +87,11 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(redis_unread_reply_bytes, 1, 1024),
     KV_THRESHOLD(client_early_requests, 1, 4),
     KV_THRESHOLD(refused_puts, 16, 512),
+    KV_THRESHOLD(client_batch_requests, 0, 2),
+    KV_THRESHOLD(client_spread_requests, 1, 16),
+    KV_THRESHOLD(requests_per_report, 0, 2),
+    KV_THRESHOLD(compared_answers_min, 1, 4),
+    KV_THRESHOLD(purge_passed_min, 1, 4),
 };
 #undef KV_THRESHOLD
 static_assert(kThresholdRanges.size() * sizeof(size_t) == sizeof(Thresholds),

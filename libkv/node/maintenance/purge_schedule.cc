@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/contains.h"
+#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -72,7 +73,12 @@ std::optional<msg::DeadRecords> PurgeSchedule::due_at(const PartitionKey& partit
              bytes * kDeadOneIn >= stored;
     };
     const bool is_worth = are_many(dead, tally.all()) || is_much(dead.bytes);
-    if (is_worth || is_rest_due({partition, id}, dead, at.now)) due.keyspaces.push_back(id);
+    // A scan pays far more for a record than a walk does, since it sends it to the coordinator.
+    const bool slows_scans =
+        tally.dead_passed() >= thresholds.purge_passed_min &&
+        static_cast<int64_t>(tally.dead_passed()) * kDeadOneIn >= tally.all().records;
+    if (is_worth || slows_scans || is_rest_due({partition, id}, dead, at.now))
+      due.keyspaces.push_back(id);
     if (is_worth &&
         (is_much(dead.value_bytes) || dead.value_bytes * kDeadOneIn >= tally.all().bytes))
       due.expired.push_back(id);
@@ -135,6 +141,7 @@ void PurgeSchedule::on_listed(const msg::DeadKeys& request) {
   if (first_part == first_part_until_.end()) return;
   for (const auto& [id, tally] : core_.partitions.tally.of(partition)) {
     if (!request.keyspaces.empty() && !contains(request.keyspaces, id)) continue;
+    core_.partitions.tally.find(partition, id)->set_dead_passed(0);
     // A walk for a few records leads to no further one, or rare deletes would keep it walking.
     // Expired cp values are followed by their tombstones, though.
     rest_at_.erase({partition, id});

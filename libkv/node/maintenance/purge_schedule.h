@@ -1,7 +1,8 @@
 // Decides where a purge is worth a walk over the records, from the kv-node's tally.
 //
 //   a keyspace in a partition   if an eighth of its records or of its bytes is dead; a smaller part
-//                               if the disk is full, or the keyspace nears its size limit
+//                               if the disk is full, or the keyspace nears its size limit; or once
+//                               the dead records that scans have passed add up to an eighth
 //   a whole partition           if an eighth of its records is dead, if it has dead records from
 //                               before a restart, or a long clock; and once a day
 //

@@ -59,11 +59,15 @@ class KeyspaceTally {
   const RecordAmount& all() const { return all_; }
   /// Returns what is dead at `then`, or at the time of the last settle() if that is later.
   RecordAmount dead_by(WallTime then) const;
+  /// Returns how often scans have passed a dead record since the last listing for a purge.
+  uint64_t dead_passed() const { return dead_passed_; }
+  void set_dead_passed(uint64_t count) { dead_passed_ = count; }
 
  private:
   void add_dying(WallTime death, const RecordAmount& amount, int sign);
 
   RecordAmount all_, dead_;
+  uint64_t dead_passed_ = 0;
   WallTime settled_{};
   std::map<WallTime, RecordAmount> dying_;
 };
@@ -108,6 +112,14 @@ class RecordTally {
   uint64_t bytes() const;
   /// Returns by how many bytes the records have grown since the start, counted or not.
   int64_t growth() const { return growth_; }
+
+  /// Returns null if no record of the keyspace was counted there. It is valid until the next
+  /// change.
+  KeyspaceTally* find(const PartitionKey& partition, KeyspaceId keyspace) {
+    Keyspaces& keyspaces = at(partition).keyspaces;
+    const auto found = keyspaces.find(keyspace);
+    return found != keyspaces.end() ? &found->second : nullptr;
+  }
 
   /// Notes that a record with a long clock was written.
   void note_long_clock(const PartitionKey& partition, WallTime now) {

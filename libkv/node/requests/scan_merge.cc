@@ -14,7 +14,13 @@ namespace {
 
 // What a record costs beside its key and values.
 constexpr size_t kRecordOverheadBytes = 64;
-// A page ends after so many bytes were read: outlined values take time, and no room in the answer.
+// Records mostly pass undecoded, so only one in so many is checked for being dead.
+constexpr size_t kCheckedOneIn = 16;
+
+bool is_dead_row(const msg::KeyRecord& row, WallTime now) {
+  const Result<Record> record = row.packed.empty() ? row.record : decode_record(row.packed);
+  return record && record->is_dead(now);
+}
 
 BytesView name_of(const EngineIterator& iterator) {
   const auto parsed = parse_record_key(iterator.key());
@@ -126,6 +132,7 @@ Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
       if (page.records.empty()) page.record_bytes = stored_bytes;
       return page;
     }
+    const size_t source = heap_.front();
     msg::KeyRecord next;
     next.key = copies_.copy_of(cursors_[heap_.front()].name);
     while (!heap_.empty() && cursors_[heap_.front()].name == next.key.view()) {
@@ -134,6 +141,9 @@ Result<ScanMerge::Page> ScanMerge::take(const Bounds& bounds) {
     if (next.record.is_empty() && next.packed.empty()) continue;
     bytes +=
         next.key.size() + next.packed.size() + next.record.value_bytes() + kRecordOverheadBytes;
+    // The same scan must not check the same records each time.
+    const size_t draw = page.records.size() + static_cast<size_t>(microseconds_of(now_));
+    if (draw % kCheckedOneIn == 0 && is_dead_row(next, now_)) page.dead[source] += kCheckedOneIn;
     page.records.push_back(std::move(next));
   }
   page.exhausted = heap_.empty();

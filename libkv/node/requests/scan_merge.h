@@ -8,6 +8,7 @@
 // Touches nothing but what it is given: it runs off the loop.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -21,7 +22,8 @@ namespace kv {
 
 class ScanMerge {
  public:
-  explicit ScanMerge(bool reverse) : reverse_(reverse) {}
+  /// Values that have expired by `now` count in Page::dead.
+  explicit ScanMerge(bool reverse, WallTime now = {}) : reverse_(reverse), now_(now) {}
 
   /// `round`: of the records of own data; a hint bears its own, and is passed over below `floor`.
   void add(Space space, Round round, Round floor, std::unique_ptr<EngineIterator> iterator);
@@ -30,6 +32,8 @@ class ScanMerge {
     std::vector<msg::KeyRecord> records;
     bool exhausted = false;
     uint64_t record_bytes = 0;  ///< Of the first one, if it is too large.
+    /// Estimates how many of the records are dead, for each iterator by the order of add().
+    std::map<size_t, uint64_t> dead;
   };
   struct Bounds {
     size_t records_max = 0;
@@ -63,6 +67,7 @@ class ScanMerge {
   size_t pop();
 
   const bool reverse_;
+  const WallTime now_;
   std::vector<Cursor> cursors_;
   std::vector<size_t> heap_;
   std::vector<size_t> damaged_;

@@ -106,23 +106,38 @@ void Scans::begin(const Asked& asked) {
     bounds.records_max = std::min<size_t>(limits::scan_page_records_max, request.records_max);
   auto page = std::make_shared<Result<ScanMerge::Page>>();
   auto damaged = std::make_shared<std::vector<PartitionKey>>();
+  auto dead = std::make_shared<std::map<PartitionKey, uint64_t>>();
   const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
   core_.store.tasks.run(
       Lane::read,
-      [snapshot, sources = std::move(sources), reverse = request.reverse, page, damaged, bounds] {
-        ScanMerge merge(reverse);
+      [snapshot, sources = std::move(sources), reverse = request.reverse, page, damaged, dead,
+       bounds, now = core_.expiry_time()] {
+        ScanMerge merge(reverse, now);
         for (const Source& source : sources)
           merge.add(source.space, source.round, source.floor,
                     snapshot->iterate(source.range, reverse, Values::when_asked));
         *page = merge.take(bounds);
-        for (const size_t source : merge.damaged())
-          damaged->push_back(partition_of_key(sources[source].range.from).value_or(PartitionKey{}));
+        const auto partition_of = [&sources](size_t source) {
+          return partition_of_key(sources[source].range.from).value_or(PartitionKey{});
+        };
+        for (const size_t source : merge.damaged()) damaged->push_back(partition_of(source));
+        if (!*page) return;
+        uint64_t total = 0;
+        for (const auto& [source, count] : (*page)->dead) {
+          (*dead)[partition_of(source)] += count;
+          total += count;
+        }
+        // A few dead records do not slow a scan, however often it runs.
+        if (total < thresholds.purge_passed_min / 4) dead->clear();
       },
       // The snapshot is held here too, so that what it keeps ends on the loop.
-      [this, asked, snapshot, page, damaged, refilling = std::move(refilling)] {
+      [this, asked, snapshot, page, damaged, dead, refilling = std::move(refilling)] {
         --core_.walks;
         --running_;
         for (const PartitionKey& partition : *damaged) core_.store.leaves.doubt(partition);
+        for (const auto& [partition, count] : *dead)
+          if (KeyspaceTally* tally = core_.partitions.tally.find(partition, asked.request.keyspace))
+            tally->set_dead_passed(tally->dead_passed() + count);
         finish(asked, page.get(), refilling, *damaged);
         begin_waiting();
       });

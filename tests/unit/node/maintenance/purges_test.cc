@@ -245,6 +245,33 @@ TEST_F(PurgesTest, TheSweepAfterARestartIsPendingBeforeItIsDue) {
   EXPECT_FALSE(replica->is_purge_pending());
 }
 
+TEST_F(PurgesTest, FewDeadRecordsAreDueOnlyOnceScansKeepPassingThem) {
+  settings.purge_dead_min = 1000;
+  open();
+  remove("a");
+  remove_beside("k", 100);
+  pass(10s);
+  const auto scan = [this](const std::string& to, int times) {
+    msg::ScanPage request;
+    request.epoch = replica->epoch();
+    request.time_left = 5s;
+    request.keyspace = kKeyspace;
+    request.to = to;
+    for (int i = 0; i < times; ++i) {
+      replica->on({1}, request);
+      run();
+      pass(1us);
+    }
+  };
+  scan("b", 1000);
+  scan("z", 1);
+  EXPECT_TRUE(status().dead.empty());
+  scan("z", 2);
+  EXPECT_EQ(status().dead.size(), 1U);
+  dead_keys("k", 1000);
+  EXPECT_TRUE(status().dead.empty());
+}
+
 TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
   settings.purge_dead_min = 1;
   open();
