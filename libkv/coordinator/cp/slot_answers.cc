@@ -10,6 +10,8 @@ namespace kv {
 Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step) {
   slots_.clear();
   parts_.clear();
+  slots_.reserve(plan.list.slots.size());
+  parts_.reserve(plan.list.slots.size());
   asked_ = step.now();
   wait_.begin_wait(step.at);
   Duration patience{};

@@ -60,7 +60,9 @@ void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadli
   const auto kept = answer == Answer::ok ? waiting_.keep(request) : nullptr;
   if (answer == Answer::ok && kept == nullptr) answer = Answer::busy;
   if (answer != Answer::ok) return refuse(asker, partition, request, answer);
-  const auto asked = std::make_shared<const Asked>(Asked{asker, kept, deadline, partition});
+  const auto asked = std::make_shared<const Asked>(
+      Asked{asker, kept, deadline, partition,
+            record_key(Space::own, partition, request.keyspace, request.key.view())});
   if (request.verb == msg::RegisterVerb::read) return take_turn(asked);
   core_.promises->when_covered(request.ballot.time, [this, asked](const Status& covered) {
     if (!covered) return refuse(*asked, Answer::io);
@@ -73,10 +75,8 @@ void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadli
 }
 
 void Registers::take_turn(const AskedPointer& asked) {
-  const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,
-                                     asked->request().key.view());
-  const bool taken =
-      core_.turns.run(key, [this, asked](const Result<Lookup>& found) { run(asked, found); });
+  const bool taken = core_.turns.run(
+      asked->engine_key, [this, asked](const Result<Lookup>& found) { run(asked, found); });
   if (!taken) refuse(*asked, Answer::busy);
 }
 
@@ -141,9 +141,7 @@ void Registers::accept(const AskedPointer& asked, const StoredRecord& held, size
   if (!is_sound) return refuse(*asked, Answer::invalid);
   StoredRecord stored;
   stored.record = request.record;
-  const std::string key =
-      record_key(Space::own, asked->partition, request.keyspace, request.key.view());
-  const Status written = core_.replace_record(key, held, held_bytes, &stored);
+  const Status written = core_.replace_record(asked->engine_key, held, held_bytes, &stored);
   if (!written) return refuse(*asked, answer_of(written.error()));
   core_.note_written(request.keyspace, request.key.view(), held.record, stored.record);
   tell(asked, {});
@@ -159,16 +157,13 @@ void Registers::tell(const AskedPointer& asked, Record record) {
   told.record = std::move(record);
   told.is_at_limit = core_.partitions.is_at_limit(asked->request().keyspace);
   told.round = core_.partitions.round_of(asked->partition);
-  const std::string key = record_key(Space::own, asked->partition, asked->request().keyspace,
-                                     asked->request().key.view());
-  if (core_.store.durable.is_durable(key) || KV_PLANTED(show_before_durable))
+  if (core_.store.durable.is_durable(asked->engine_key) || KV_PLANTED(show_before_durable))
     return core_.answers.answer(asked->asker, told);
   // Synced whatever the durability setting: it is what a majority counts on.
   core_.store.durable.when_all_durable(
-      [this, asker = asked->asker, told = std::move(told)](const Status& durable) {
-        msg::RegisterTold shown = told;
-        if (!durable) shown.answer = Answer::io;
-        core_.answers.answer(asker, shown);
+      [this, asker = asked->asker, told = std::move(told)](const Status& durable) mutable {
+        if (!durable) told.answer = Answer::io;
+        core_.answers.answer(asker, told);
       });
 }
 

@@ -34,6 +34,7 @@ class Registers {
     std::shared_ptr<const msg::RegisterStep> kept;
     Instant deadline;
     PartitionKey partition;
+    std::string engine_key;
     const msg::RegisterStep& request() const { return *kept; }
   };
   using AskedPointer = std::shared_ptr<const Asked>;
