@@ -264,7 +264,8 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                   timeout duration}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
-                from_rounds bool, records list of [key bytes, record record, round u64]}
+                from_rounds bool, records list of [key bytes, record record, round u64],
+                was_handed_on bool}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
@@ -447,22 +448,28 @@ poll, and have not been reset since the partition was read.
 26 GetRoutes    id u64, with_ring bool
 27 Routes       id u64, answer, detail text, epoch u64, cluster hash, member u16, dc text,
                 is_degraded bool, clock u64, now duration, has_ring bool, ring
+                {, requests u64, is_saturated bool}
 
 ring       [partition_bits u8, members list of member, placements list of placement,
             keyspaces list of keyspace]
 member     [number u16, endpoint text, weight u32]
 placement  [n u8, replicas bytes]
 keyspace   [name text, id u32, created u64, placement u16, is_linearizable bool,
-            quorums_overlap bool, group_separator bytes, group_fields u64]
+            quorums_overlap bool, group_separator bytes, group_fields u64
+            {, writes_anywhere bool}]
 ```
 
 These optional messages let a client send each request to a replica of its key (*kv-network*(7), ROUTING). A coordinator before
 0.5.0 does not respond. An answer other than _ok_ means that it would refuse other requests too. _is\_degraded_ means that it
-cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_.
+cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_. _requests_ is
+one more than the requests that it has received since its start, and _is\_saturated_ means that it is short of processor time.
 
 The ring lists the active members of the coordinator's data centre, and the keyspaces that the client may use. _placement_ is an
 index into _placements_, and _created_ is the keyspace's first epoch. For each partition (*THE CLUSTER MAP*), _replicas_ has _n_
 indexes into _members_, as little-endian u16; 65535 stands for an unlisted member.
+
+Prefer the first replica for puts unless the keyspace has _writes\_anywhere_. Do so, too, if a *PutDone* has _was\_handed\_on_: the
+key is contended, and the coordinator has passed the put on to that replica.
 
 Use an endpoint only after it has responded with the expected _cluster_, _member_ and _dc_. Request the ring again when a frame
 has a newer epoch.

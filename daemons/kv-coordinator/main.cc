@@ -17,6 +17,7 @@ kv::CoordinatorSettings settings_of(const kv::DaemonWorld& world) {
   settings.routing.patience = world.patience;
   settings.memory_bytes = world.coordinator_memory_bytes;
   settings.resident_bytes = kv::resident_bytes;
+  settings.processor_use = kv::processor_use;
   settings.clock = kv::host_clock();
   return settings;
 }

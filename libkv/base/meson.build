@@ -14,6 +14,7 @@ room_sources += files(
   'posix_file.cc',
   'posix_file_system.cc',
   'process_memory.cc',
+  'processor_use.cc',
   'random.cc',
   'result.cc',
   'scratch_file_system.cc',

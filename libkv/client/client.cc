@@ -82,6 +82,7 @@ void Client::after_fork(uint64_t seed) {
     connections_[i].link.reset(router_.endpoint(i));
     connections_[i].unanswered = 0;
   }
+  router_.reseed(client_id_);
   router_.forget_connections(clock_.now());
 }
 
@@ -115,6 +116,7 @@ void Client::start_in_flow(uint64_t flow, ClientMessage message,
   admission_.wait(sender, demand, waiting_.next_number(),
                   now + queue_time_max(time + time_for_size(message)));
   waiting_.add(Waiting{std::move(message), std::move(done), now - excused_time_});
+  router_.on_waiting(waiting(), now);
 }
 
 void Client::note_return_to_caller() {
@@ -299,6 +301,9 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
     request.last_endpoint = to.endpoint;
     if (put->clock == 0 || !router_.knows_clock(to.endpoint))
       request.tries_without_deadline.push_back({to.endpoint, requests_.next_number()});
+    // Such a try must not be left in a delayed frame when its request ends.
+    if (put->try_number > 0 || !request.tries_without_deadline.empty())
+      connections_[to.endpoint].written_at = {};
   }
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
@@ -426,8 +431,34 @@ void Client::fail_unsent(size_t endpoint) {
   }
 }
 
-void Client::flush() {
+/// At a saturated coordinator, further requests would only wait, and each small frame would cause
+/// small frames to the replicas. So they wait here for others, much as in Nagle's algorithm.
+bool Client::delays_frame(size_t endpoint) {
+  constexpr Duration kDelayMax = 20ms;
+  constexpr size_t kSmallFrameBytes = 16U << 10;
+  const Connection& connection = connections_[endpoint];
+  const CoordinatorLink& link = connection.link;
+  // A caller that may block between turns would delay the frame for all that time.
+  if (connection.gathered.empty() || options_.pauses_timeouts_between_turns) return false;
+  // Watches are no work for the coordinator, and request_bytes_ leaves them out.
+  const size_t requests = std::min(connection.unanswered, request_bytes_ / kWaitingRequestBytes);
+  if (requests <= 3 * connection.gathered.size()) return false;
+  const Instant now = clock_.now();
+  const Instant due = connection.written_at + kDelayMax;
+  if (now >= due || !router_.is_saturated(endpoint, now) || connection.ended_in_absence ||
+      link.is_slow() || has_backlog(link) || link.unsent_bytes() > kSmallFrameBytes)
+    return false;
+  flush_at_ = std::min(flush_at_, due);
+  return true;
+}
+
+void Client::flush_connections(bool may_delay) {
+  flush_at_ = Instant::max();
   for (size_t i = 0; i < connections_.size(); ++i) {
+    const bool is_idle = connections_[i].unanswered == 0 && !connections_[i].ended_in_absence &&
+                         connections_[i].link.may_write();
+    if (is_idle || (may_delay && delays_frame(i))) continue;
+    if (!connections_[i].gathered.empty()) connections_[i].written_at = attended_at_;
     // A write that fails would close the connection, with replies that have not been read.
     const bool may_have_ended =
         !connections_[i].gathered.empty() || connections_[i].ended_in_absence;
@@ -506,12 +537,14 @@ bool Client::is_awaited(size_t endpoint) const {
   });
 }
 
-/// A poll costs time for each descriptor. The end of an idle learned connection is noticed before
-/// the next write.
+/// A poll costs time for each descriptor. With routing, the end of an idle connection is noticed
+/// before the next write.
 void Client::add_awaited(std::vector<pollfd>* awaited) const {
   for (size_t i = 0; i < connections_.size(); ++i) {
     const Connection& connection = connections_[i];
-    if (connection.unanswered == 0 && connection.link.is_open() && !router_.is_listed(i)) continue;
+    if (connection.unanswered == 0 && connection.link.is_open() &&
+        (!router_.is_listed(i) || router_.is_routing()))
+      continue;
     if (const auto descriptor = connection.link.awaited()) awaited->push_back(*descriptor);
   }
 }
@@ -528,7 +561,7 @@ void Client::turn(Duration limit, int also) {
   excuse_callers_time();
   const size_t before = requests_.size();
   resume(clock_.now());
-  flush();
+  flush_connections(true);
   std::vector<pollfd> polled = std::exchange(polled_, {});
   polled.clear();
   add_awaited(&polled);
@@ -543,7 +576,7 @@ void Client::turn_after_poll(std::span<const pollfd> polled) {
   receive(polled);
   tick();
   launch_waiting();
-  flush();
+  flush_connections(true);
   note_return_to_caller();
 }
 
@@ -688,6 +721,7 @@ void Client::tick_router(Instant now) {
   for (const auto& [endpoint, probe] : actions.probes) {
     if (connections_[endpoint].link.is_stalled()) continue;
     connections_[endpoint].link.gather(probe);
+    connections_[endpoint].written_at = {};
     ++connections_[endpoint].unanswered;
   }
   for (const size_t endpoint : actions.connect) reach(endpoint);

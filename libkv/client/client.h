@@ -11,6 +11,9 @@
 // held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h).
 // router.h says which coordinator a request goes to.
 //
+// A turn may keep a small frame back for up to 20 ms if its coordinator is short of processor time,
+// and still works on earlier requests.
+//
 // The client need not be driven while it has no requests. A connection that has ended meanwhile is
 // no failure of its coordinator: the next request finds that out before it is routed.
 //
@@ -113,12 +116,13 @@ class Client {
   /// A turn is due when one of them is ready, and at next_wake().
   void add_awaited(std::vector<pollfd>* awaited) const;
   Instant next_wake() const {
-    return std::min({next_wake_, measure_at_, router_.next_wake(), admission_.next_wake()});
+    return std::min(
+        {next_wake_, measure_at_, flush_at_, router_.next_wake(), admission_.next_wake()});
   }
   /// A turn that does not wait, after such a poll. `polled` is what add_awaited() has added.
   void turn_after_poll(std::span<const pollfd> polled);
   /// Sends what was started, and neither reads nor waits. It may end a request whose send fails.
-  void flush();
+  void flush() { flush_connections(false); }
 
   // One request, waited for.
   msg::PutDone put(msg::ClientPut request);
@@ -180,6 +184,7 @@ class Client {
     std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
     size_t unanswered = 0;                ///< Requests and probes, written or not.
     uint64_t highest_answered = 0;        ///< The highest number of a request that has a reply.
+    Instant written_at{};                 ///< Of its last frame. Zero ends a delay.
     bool lacks_map = false;               ///< Its last reply was no_map.
     /// It has ended while the caller had control, and still holds replies that must be read.
     bool ended_in_absence = false;
@@ -210,6 +215,8 @@ class Client {
   void resume(Instant now);
   void close_ended_connections(Instant now);
   bool is_awaited(size_t endpoint) const;
+  bool delays_frame(size_t endpoint);
+  void flush_connections(bool may_delay);
   void send_early(size_t endpoint);
   void wait(Duration limit, std::vector<pollfd>* polled);
   void receive(std::span<const pollfd> polled);
@@ -252,6 +259,7 @@ class Client {
   /// A connection has ended, but stays until the replies that it may hold have been read.
   bool has_ended_connection_ = false;
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
+  Instant flush_at_ = Instant::max();    ///< Set while a frame is delayed.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
 };
 

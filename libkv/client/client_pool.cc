@@ -6,6 +6,8 @@
 namespace kv {
 
 void ClientPool::add(ClientOptions options, uint64_t seed) {
+  if (!routing_) routing_ = std::make_shared<LoadSpread::Shared>(seed);
+  options.routing.shared = routing_;
   clients_.emplace_back(std::move(options), clock_, seed);
 }
 

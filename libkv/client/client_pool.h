@@ -1,4 +1,5 @@
 // Several clients in one thread, each with its own connections. One poll waits for all of them.
+// With routing, they prefer the same coordinators.
 //
 // Not thread-safe.
 #pragma once
@@ -25,6 +26,7 @@ class ClientPool {
 
  private:
   Clock& clock_;
+  std::shared_ptr<LoadSpread::Shared> routing_;
   std::deque<Client> clients_;
   std::vector<pollfd> awaited_;
   std::vector<size_t> ends_;  ///< Of each client's descriptors in awaited_.

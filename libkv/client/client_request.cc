@@ -331,8 +331,8 @@ void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* 
     for (const Try& each : tries_)
       if (each.missed_quorum && each.endpoint != its_try->endpoint)
         router.on_failed(message_, each.endpoint, now);
-    if (const auto* got = std::get_if<msg::GetDone>(&reply))
-      router.on_values(its_try->endpoint, got->record.value_bytes());
+    if (tries_.size() == 1 && (is_success(answer) || answer == Answer::conflict))
+      router.on_latency(message_, reply, its_try->endpoint, now - sent_, now);
     return router.on_served(message_, its_try->endpoint, answer, now);
   }
   const auto* done = std::get_if<msg::PutDone>(&reply);

@@ -4,16 +4,28 @@
 #include <tuple>
 #include <utility>
 
+#include "libkv/base/thresholds.h"
+
 namespace kv {
 
 namespace {
 
 /// The step of a member with the mean weight.
-constexpr uint32_t kStepRequests = 256;
+constexpr uint32_t kStepRequests = 256, kShortStepRequests = 32;
 /// The counts are halved when the targets have had so many steps each.
 constexpr size_t kStepsRemembered = 32;
 /// A replica that is closer to the next one by one member may be ahead by so many steps.
 constexpr size_t kStepsPerDistance = 3;
+/// So many bytes of a value cost about as much as a small request.
+constexpr size_t kBytesPerRequest = 2048;
+/// A change of the order costs each cp key further rounds, so an order outlasts its cause.
+constexpr Duration kOrderKept = 5s, kContentionKept = 60s;
+/// The client's cp keys count as contended if over one in so many writes is handed on.
+constexpr unsigned kHandedOnOneIn = 32;
+
+bool is_put(const Route& route) {
+  return route.kind == Route::Kind::ap_put || route.kind == Route::Kind::cp_put;
+}
 
 }  // namespace
 
@@ -26,6 +38,8 @@ void LoadSpread::set_members(const std::vector<msg::RouteMember>& members) {
     const uint64_t step =
         kStepRequests * members.size() * members[i].weight / std::max<uint64_t>(total, 1);
     members_[i].step = std::max<uint32_t>(static_cast<uint32_t>(step), 1);
+    members_[i].number = members[i].number;
+    members_[i].ranked = &shared_->ranking.find_or_add(members[i]);
   }
 }
 
@@ -42,32 +56,132 @@ void LoadSpread::set_targets(std::vector<Target> targets) {
   for (size_t i = 0; i < targets_.size(); ++i) members_[targets_[i].member].target = i;
 }
 
-std::optional<size_t> LoadSpread::choose(const Route& route) {
-  const Target* target = best_replica(route);
-  if (target == nullptr) target = best_other(route);
+void LoadSpread::note_load(size_t requests, size_t bytes_each, Instant now) {
+  if (requests >= thresholds.client_batch_requests) shared_->batches_until = now + kOrderKept;
+  if (requests * (1 + bytes_each / kBytesPerRequest) >= thresholds.client_spread_requests)
+    shared_->many_until = shared_->spreads_until = now + kOrderKept;
+}
+
+LoadSpread::Order LoadSpread::order_for(const Route& route, Instant now) const {
+  const bool spreads = route.is_page || now < shared_->spreads_until;
+  if (route.kind == Route::Kind::any) return spreads ? Order::turns : Order::ranks;
+  const bool is_contended = route.kind == Route::Kind::cp_put && now < shared_->contended_until;
+  return is_put(route) && !spreads && !is_contended && now < shared_->batches_until ? Order::ranks
+                                                                                    : Order::slots;
+}
+
+bool LoadSpread::is_slow(size_t member, Instant now) const {
+  const MemberNumber number = members_[member].number;
+  return shared_->slow_writes.is_slow(number, now) || shared_->slow_reads.is_slow(number, now);
+}
+
+/// Writes leave a slow member together, because a key pays for each change of its coordinator.
+bool LoadSpread::avoids(size_t member, const Route& route, Order order, Instant now) const {
+  if (route.kind == Route::Kind::any)
+    return shared_->slow_reads.is_at_limit(members_[member].number, now);
+  // The first replica of an ap key mints its puts, whoever coordinates them.
+  const bool has_choice = order == Order::ranks ||
+                          (route.kind == Route::Kind::cp_put && now >= shared_->contended_until);
+  return has_choice && is_slow(member, now);
+}
+
+const LoadSpread::Target* LoadSpread::last_writer(const Route& route, Instant now) const {
+  if (!route.last_writer || is_slow(*route.last_writer, now) ||
+      std::ranges::count(route.replicas, *route.last_writer) == 0)
+    return nullptr;
+  const std::optional<size_t> position = members_[*route.last_writer].target;
+  return position && targets_[*position].epoch >= route.created ? &targets_[*position] : nullptr;
+}
+
+std::optional<size_t> LoadSpread::choose(const Route& route, Instant now) {
+  note_load(shared_->in_flight, 0, now);
+  const Order order = order_for(route, now);
+  const Target* target = last_writer(route, now);
+  if (target == nullptr) target = best_replica(route, order, now);
+  if (target == nullptr ||
+      (route.kind == Route::Kind::any && avoids(target->member, route, order, now)))
+    target = best_other(route, order, now);
   if (target == nullptr) return std::nullopt;
-  count(target->member, route.is_page ? kStepRequests : 1);
+  const Member& member = members_[target->member];
+  // If a step were longer than all that is in flight, only one coordinator would work at a time.
+  const uint32_t weight = now < shared_->many_until ? 1 : kStepRequests / kShortStepRequests;
+  if (order != Order::ranks) count(target->member, route.is_page ? kStepRequests : weight);
+  shared_->ranking.on_request(*member.ranked);
+  if (is_put(route)) shared_->slow_writes.on_sent(member.number, now);
+  if (route.kind == Route::Kind::any) shared_->slow_reads.on_sent(member.number, now);
   return target->member;
 }
 
-void LoadSpread::on_reply(size_t member, size_t bytes) {
-  constexpr size_t kBytesPerRequest = 1024;
-  count(member, static_cast<uint32_t>(std::min<size_t>(bytes / kBytesPerRequest, kStepRequests)));
+void LoadSpread::on_get_done(size_t member, size_t bytes, Duration latency, Instant now) {
+  note_load(shared_->in_flight, bytes, now);
+  if (now < shared_->spreads_until)
+    count(member, static_cast<uint32_t>(std::min<size_t>(bytes / kBytesPerRequest, kStepRequests)));
+  if (bytes <= SlowMembers::kTimedBytesMax)
+    shared_->slow_reads.on_answer(members_[member].number, latency, now);
 }
 
-const LoadSpread::Target* LoadSpread::best_replica(const Route& route) const {
+void LoadSpread::on_put_done(size_t member, size_t bytes, Duration latency, Instant now) {
+  note_load(shared_->in_flight, bytes, now);
+  if (shared_->contention > 0) --shared_->contention;
+  if (bytes <= SlowMembers::kTimedBytesMax)
+    shared_->slow_writes.on_answer(members_[member].number, latency, now);
+}
+
+void LoadSpread::on_handed_on(Instant now) {
+  shared_->contention += kHandedOnOneIn;
+  if (shared_->contention < 4 * kHandedOnOneIn) return;
+  shared_->contention = 0;
+  shared_->contended_until = now + kContentionKept;
+}
+
+void LoadSpread::on_overloaded(size_t member, Instant now) {
+  constexpr uint32_t kRequestsPerRefusal = 4;
+  shared_->spreads_until = now + kOrderKept;
+  count(member, kRequestsPerRefusal);
+}
+
+bool LoadSpread::is_bottleneck(size_t member, Instant now) const {
+  constexpr unsigned kDelayedProbesMin = 3;
+  return members_[member].ranked->delayed_probes >= kDelayedProbesMin ||
+         (is_saturated(member, now) && now < shared_->batches_until);
+}
+
+void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
+  constexpr Duration kDelayMax = 5ms, kSaturationKept = 2s;
+  MemberRanking::Member& ranked = *members_[member].ranked;
+  if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
+  if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
+  ranked.delayed_probes = delay > kDelayMax ? ranked.delayed_probes + 1 : 0;
+  if (!is_bottleneck(member, now) || is_slow(member, now)) return;
+  // Spreading also shows whether the member is slower than the others. It gains nothing if other
+  // clients keep all members busy.
+  const bool has_spare = std::ranges::any_of(
+      targets_, [&](const Target& each) { return !is_bottleneck(each.member, now); });
+  const bool is_own_load = ranked.rate && 2 * ranked.own_rate > *ranked.rate;
+  if (has_spare || (is_own_load && now < shared_->spreads_until))
+    shared_->spreads_until = now + kOrderKept;
+}
+
+bool LoadSpread::take_due_report(size_t member, Instant now) {
+  return members_[member].target && shared_->ranking.take_due_report(*members_[member].ranked, now);
+}
+
+const LoadSpread::Target* LoadSpread::best_replica(const Route& route, Order order,
+                                                   Instant now) const {
+  const bool meets_others = order == Order::slots && (route.kind == Route::Kind::leader ||
+                                                      route.kind == Route::Kind::cp_put);
   const Target* best = nullptr;
-  std::tuple<bool, size_t, size_t> best_rank;
+  std::tuple<bool, bool, size_t, double> best_rank;
   for (const size_t member : route.replicas) {
     const std::optional<size_t> position = members_[member].target;
     if (!position || targets_[*position].epoch < route.created) continue;
     const Target& target = targets_[*position];
-    if (route.kind == Route::Kind::leader) return &target;
-    std::tuple<bool, size_t, size_t> rank{!target.is_on_own_host, 0, 0};
-    if (route.kind == Route::Kind::any) {
-      const size_t cost = steps_of(member) + kStepsPerDistance * distance_to_next(member, route);
-      rank = {!target.is_on_own_host, cost, *position};
-    }
+    const size_t cost = order == Order::turns
+                            ? steps_of(member) + kStepsPerDistance * distance_to_next(member, route)
+                            : 0;
+    const std::tuple rank(avoids(member, route, order, now),
+                          !meets_others && !target.is_on_own_host, cost,
+                          order == Order::slots ? 0.0 : rank_of(member));
     if (best != nullptr && rank >= best_rank) continue;
     best = &target;
     best_rank = rank;
@@ -75,14 +189,16 @@ const LoadSpread::Target* LoadSpread::best_replica(const Route& route) const {
   return best;
 }
 
-const LoadSpread::Target* LoadSpread::best_other(const Route& route) const {
-  const bool is_free = route.kind == Route::Kind::any;
+const LoadSpread::Target* LoadSpread::best_other(const Route& route, Order order,
+                                                 Instant now) const {
   const auto rank = [&](const Target& target) {
-    return std::pair(!target.is_on_own_host, is_free ? steps_of(target.member) : 0);
+    return std::tuple(avoids(target.member, route, order, now), !target.is_on_own_host,
+                      order == Order::turns ? steps_of(target.member) : 0,
+                      order == Order::slots ? 0.0 : rank_of(target.member));
   };
   const Target* best = nullptr;
   for (size_t i = 0; i < targets_.size(); ++i) {
-    const Target& target = targets_[(is_free ? i : i + route.affinity) % targets_.size()];
+    const Target& target = targets_[(i + route.affinity) % targets_.size()];
     if (target.epoch >= route.created && (best == nullptr || rank(target) < rank(*best)))
       best = &target;
   }

@@ -1,28 +1,40 @@
-// Chooses among the coordinators that a client can use, so that their loads are even and their
-// batches stay large. Members are named by their positions in the route table.
+// Chooses among the coordinators that a client can use. Members are named by their positions in the
+// route table.
 //
-// A write goes to the first replica of its key. That replica mints the put, or leads the rounds of
-// a contended cp key, and the ring gives each member its share of first slots.
+// A frame costs far more than a request in it, so the choice depends on the requests in flight:
 //
-// A read may go to any replica. Its coordinator reads its own kv-node, and then the replica with
-// the next member number (coordinator/read/get_messages.h). Choosing the replica that the next one
-// follows most closely leaves each coordinator with few peers, and so with full frames:
+//                a read goes to             a write goes to
+//     a few      the best-ranked replica    the first replica
+//     a batch    the best-ranked replica    the best-ranked replica      (member_ranking.h)
+//     many       each replica in turn       the first replica
+//
+// The first replica mints a put, and leads the rounds of a cp key that several clients write. The
+// ring gives each member its share of first slots. A large value counts as many requests. The last
+// row also applies while a coordinator is a bottleneck: it is short of processor time, refuses
+// requests, or lets even probes wait.
+//
+// A coordinator reads its own kv-node, and then the replica with the next member number
+// (coordinator/read/get_messages.h). So when reads take turns, they prefer the replica that the
+// next one follows most closely. That leaves each coordinator with few peers, and with full frames:
 //
 //     members    1  2  3  4  5  6  7  8  9
 //     replicas      ●           ●  ●            6 coordinates, and asks 7
 //
 // A member that has had more than its share of requests loses such choices. Requests are counted in
-// steps of some hundreds, so consecutive ones make the same choice and share a frame.
+// steps of dozens or hundreds, so consecutive ones make the same choice and share a frame.
 //
-// A replica on the client's own host comes first, except for the writes of cp keys.
+// A replica on the client's own host comes first, and a slow one last (transport/slow_members.h).
 //
 // Pure. Not thread-safe.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
+#include "libkv/client/member_ranking.h"
 #include "libkv/client/route_table.h"
+#include "libkv/transport/slow_members.h"
 
 namespace kv {
 
@@ -33,31 +45,74 @@ class LoadSpread {
     bool is_on_own_host = false;
     Epoch epoch = 0;  ///< The newest that its coordinator has shown.
   };
+  /// Clients of one thread and one cluster may share this, and then choose like a single client.
+  struct Shared {
+    explicit Shared(uint64_t seed) : ranking(seed) {}
+
+    MemberRanking ranking;
+    SlowMembers slow_reads, slow_writes;
+    size_t in_flight = 0;
+    unsigned contention = 0;  ///< Rises when a cp write is handed on, and falls with other writes.
+    Instant batches_until{}, many_until{}, spreads_until{}, contended_until{};
+  };
+
+  explicit LoadSpread(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
 
   /// Clears the targets. The counts are kept unless the number of members changes.
   void set_members(const std::vector<msg::RouteMember>& members);
-  /// Sets the members that may be chosen. Of two equal choices, the earlier one wins.
+  /// Sets the members that may be chosen.
   void set_targets(std::vector<Target> targets);
   bool has_targets() const { return !targets_.empty(); }
+  double rank_of(size_t member) const { return members_[member].ranked->rank; }
 
+  void on_begin() { ++shared_->in_flight; }
+  void on_end() { --shared_->in_flight; }
+  /// So many further requests wait in the client.
+  void on_waiting(size_t requests, Instant now) {
+    note_load(shared_->in_flight + requests, 0, now);
+  }
   /// Returns a replica if one is a target, or else another target. Counts the request.
-  std::optional<size_t> choose(const Route& route);
-  /// A large reply counts like many requests.
-  void on_reply(size_t member, size_t bytes);
+  std::optional<size_t> choose(const Route& route, Instant now);
+  /// The member has served a get or put with a value of this size at the first try.
+  void on_get_done(size_t member, size_t bytes, Duration latency, Instant now);
+  void on_put_done(size_t member, size_t bytes, Duration latency, Instant now);
+  /// A coordinator has met another one's rounds, and passed a cp write on to the first replica.
+  void on_handed_on(Instant now);
+  void on_overloaded(size_t member, Instant now);
+
+  /// The answer to a probe has taken `delay` longer than the fastest one on its connection.
+  void on_report(size_t member, const msg::Routes& report, Duration delay, Instant now);
+  bool is_saturated(size_t member, Instant now) const {
+    return now < members_[member].ranked->saturated_until;
+  }
+
+  /// See MemberRanking.
+  void reseed(uint64_t seed) { shared_->ranking.reseed(seed); }
+  bool take_due_report(size_t member, Instant now);
 
  private:
   struct Member {
+    MemberNumber number = 0;
+    MemberRanking::Member* ranked = nullptr;
     std::optional<size_t> target;  ///< Its position in targets_.
     uint32_t requests = 0;         ///< Halved from time to time.
     uint32_t step = 1;             ///< Requests are counted in these units; by its weight.
   };
+  enum class Order { slots, ranks, turns };
 
-  const Target* best_replica(const Route& route) const;
-  const Target* best_other(const Route& route) const;
+  void note_load(size_t requests, size_t bytes_each, Instant now);
+  Order order_for(const Route& route, Instant now) const;
+  const Target* last_writer(const Route& route, Instant now) const;
+  bool is_bottleneck(size_t member, Instant now) const;
+  bool is_slow(size_t member, Instant now) const;
+  bool avoids(size_t member, const Route& route, Order order, Instant now) const;
+  const Target* best_replica(const Route& route, Order order, Instant now) const;
+  const Target* best_other(const Route& route, Order order, Instant now) const;
   size_t distance_to_next(size_t member, const Route& route) const;
   size_t steps_of(size_t member) const { return members_[member].requests / members_[member].step; }
   void count(size_t member, uint32_t requests);
 
+  std::shared_ptr<Shared> shared_;
   std::vector<Member> members_;
   std::vector<Target> targets_;
   size_t counted_ = 0;  ///< Requests since the counts were halved.

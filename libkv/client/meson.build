@@ -6,6 +6,7 @@ room_sources += files(
   'coordinator_link.cc',
   'keyspace_places.cc',
   'load_spread.cc',
+  'member_ranking.cc',
   'route_table.cc',
   'router.cc',
   'transaction_chase.cc',

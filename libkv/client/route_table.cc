@@ -84,7 +84,12 @@ void RouteTable::find_replicas(const msg::RouteKeyspace& keyspace, size_t partit
 
 void RouteTable::describe(const msg::RouteKeyspace& keyspace, const msg::ClientPut& put,
                           Route* route) const {
-  route->kind = keyspace.is_linearizable ? Route::Kind::leader : Route::Kind::stable;
+  if (keyspace.is_linearizable) {
+    route->kind = keyspace.writes_anywhere ? Route::Kind::cp_put : Route::Kind::leader;
+  } else {
+    const bool is_free = keyspace.writes_anywhere && keyspace.quorums_overlap && put.w == 0;
+    route->kind = is_free ? Route::Kind::ap_put : Route::Kind::stable;
+  }
   find_replicas(keyspace, put.key.view(), route);
 }
 

@@ -19,6 +19,8 @@ namespace kv {
 struct Route {
   enum class Kind {
     any,     ///< Any of the replicas will do.
+    ap_put,  ///< The same, but the first replica mints it.
+    cp_put,  ///< The same, but it saves a round where the key was last written.
     stable,  ///< This client's requests for the key should keep to one coordinator.
     leader,  ///< The requests of all clients should meet at the first replica.
   };
@@ -26,6 +28,8 @@ struct Route {
   /// Positions in RouteTable::members(), in the order of the slots. Empty for a request that spans
   /// partitions.
   InlineVector<uint16_t, 8> replicas;
+  std::optional<size_t>
+      last_writer;        ///< Set by the router if it has just sent a put of the key there.
   uint64_t affinity = 0;  ///< Equal for requests that should share a coordinator.
   bool is_page = false;   ///< It is a page of a scan over many keys, and so a batch by itself.
   Epoch created = 0;      ///< A coordinator with an older map does not know the keyspace.

@@ -59,7 +59,10 @@ void Router::Backoff::extend(Instant now, Duration pause_max) {
 
 Router::Router(const std::vector<Endpoint>& listed, const RouterSettings& settings, uint64_t seed,
                uint64_t clock)
-    : settings_(settings), listed_(listed.size()), seed_(seed), clock_(clock) {
+    : settings_(settings),
+      listed_(listed.size()),
+      clock_(clock),
+      spread_(settings.shared ? settings.shared : std::make_shared<LoadSpread::Shared>(seed)) {
   KV_ASSERT(!listed.empty());
   for (const Endpoint& endpoint : listed) coordinators_.push_back({endpoint});
   for (size_t i = 1; i < listed_; ++i) coordinators_[i].is_unused_twin = listed[i] == listed[i - 1];
@@ -115,18 +118,22 @@ std::vector<Endpoint> Router::healthy_endpoints() const {
 // --- Requests -----------------------------------------------------------------------------------
 
 size_t Router::begin(const ClientMessage& request, Instant now) {
-  if (!settings_.enabled) return choose(request, now);
+  if (!settings_.enabled) return choose(request, nullptr, now);
   if (requests_ == 0 || next_tick_ == Instant::max()) count_request(now);
-  const size_t chosen = choose(request, now);
   const std::optional<uint64_t> key = pin_of(request);
-  if (!key) return chosen;
+  if (!key) return choose(request, nullptr, now);
+  spread_.on_begin();
   Pin& pin = pins_[*key];
+  const size_t chosen = choose(request, &pin, now);
   const bool is_put = std::holds_alternative<msg::ClientPut>(request);
   if ((is_put ? pin.requests : pin.puts) == 0 ||
-      pin.disconnects != coordinators_[pin.coordinator].disconnects || !may_use(pin.coordinator))
-    pin = {chosen, coordinators_[chosen].disconnects, pin.requests, pin.puts};
+      pin.disconnects != coordinators_[pin.coordinator].disconnects || !may_use(pin.coordinator)) {
+    pin.coordinator = chosen;
+    pin.disconnects = coordinators_[chosen].disconnects;
+  }
   ++pin.requests;
   pin.puts += is_put ? 1 : 0;
+  if (is_put) pin.writer = pin.coordinator;
   return pin.coordinator;
 }
 
@@ -134,16 +141,40 @@ void Router::on_retry(const ClientMessage& request, size_t coordinator) {
   const std::optional<uint64_t> key = settings_.enabled ? pin_of(request) : std::nullopt;
   if (!key) return;
   Pin& pin = pins_.at(*key);
-  pin = {coordinator, coordinators_[coordinator].disconnects, pin.requests, pin.puts};
+  pin.coordinator = coordinator;
+  pin.disconnects = coordinators_[coordinator].disconnects;
 }
 
 void Router::end(const ClientMessage& request) {
   const std::optional<uint64_t> key = settings_.enabled ? pin_of(request) : std::nullopt;
   if (!key) return;
+  spread_.on_end();
   const auto pin = pins_.find(*key);
   KV_ASSERT(pin != pins_.end());
-  if (std::holds_alternative<msg::ClientPut>(request)) --pin->second.puts;
-  if (--pin->second.requests == 0) pins_.erase(pin);
+  if (std::holds_alternative<msg::ClientPut>(request)) {
+    --pin->second.puts;
+    pin->second.writer = pin->second.coordinator;
+  }
+  if (--pin->second.requests == 0 && pin->second.writer_life == 0) pins_.erase(pin);
+}
+
+void Router::note_writer(Pin* pin, Route* route) const {
+  if (route->kind != Route::Kind::ap_put && route->kind != Route::Kind::stable) return;
+  if (pin->writer_life > 0)
+    route->last_writer = position_of(coordinators_[pin->writer].connection.member);
+  if (route->kind == Route::Kind::ap_put && !KV_PLANTED(forget_last_writer)) pin->writer_life = 2;
+}
+
+void Router::age_pins(Instant now) {
+  // The members' clocks are closer together than this, so a later put has a later timestamp.
+  constexpr Duration kWriterKept = 1s;
+  if (now - pins_aged_at_ < kWriterKept) return;
+  pins_aged_at_ = now;
+  for (auto at = pins_.begin(); at != pins_.end();) {
+    Pin& pin = at->second;
+    if (pin.requests == 0 && pin.writer_life > 0) --pin.writer_life;
+    at = pin.requests == 0 && pin.writer_life == 0 ? pins_.erase(at) : std::next(at);
+  }
 }
 
 Duration Router::wait_before(size_t coordinator, Instant now) const {
@@ -168,12 +199,13 @@ std::optional<size_t> Router::place_of(const ClientMessage& request, Instant now
   return place && is_routing_ && is_home(*place) ? std::nullopt : place;
 }
 
-size_t Router::choose(const ClientMessage& request, Instant now) {
+size_t Router::choose(const ClientMessage& request, Pin* pin, Instant now) {
   if (const std::optional<size_t> place = place_of(request, now)) return *place;
   if (!is_routing_) return preferred_;
-  if (const std::optional<Route> route = table_.route(request)) {
+  if (std::optional<Route> route = table_.route(request)) {
+    if (pin != nullptr) note_writer(pin, &*route);
     note_demand(*route, now);
-    if (const std::optional<size_t> member = spread_.choose(*route))
+    if (const std::optional<size_t> member = spread_.choose(*route, now))
       return *members_[*member].coordinator;
   }
   return fallbacks_.empty() ? preferred_ : fallbacks_.front();
@@ -260,15 +292,26 @@ bool Router::has_served(const ClientMessage& request, size_t coordinator, Instan
   return found != served_at.end() && found->second > since;
 }
 
-void Router::on_values(size_t coordinator, size_t bytes) {
-  if (const auto position = position_of(coordinators_[coordinator].connection.member))
-    spread_.on_reply(*position, bytes);
+bool Router::is_saturated(size_t coordinator, Instant now) const {
+  const std::optional<size_t> position = position_of(coordinators_[coordinator].connection.member);
+  return position && spread_.is_saturated(*position, now);
+}
+
+void Router::on_latency(const ClientMessage& request, const ClientReply& reply, size_t coordinator,
+                        Duration latency, Instant now) {
+  const std::optional<size_t> position = position_of(coordinators_[coordinator].connection.member);
+  if (!position) return;
+  if (const auto* got = std::get_if<msg::GetDone>(&reply))
+    return spread_.on_get_done(*position, got->record.value_bytes(), latency, now);
+  const auto* put = std::get_if<msg::ClientPut>(&request);
+  if (put == nullptr) return;
+  if (std::get<msg::PutDone>(reply).was_handed_on) return spread_.on_handed_on(now);
+  spread_.on_put_done(*position, put->value.size(), latency, now);
 }
 
 void Router::on_overloaded(size_t coordinator, Instant now) {
-  constexpr size_t kRefusalBytes = 4U << 10;
-  on_values(coordinator, kRefusalBytes);
   Connection& connection = coordinators_[coordinator].connection;
+  if (const auto position = position_of(connection.member)) spread_.on_overloaded(*position, now);
   connection.next_probe.until = std::min(connection.next_probe.until, now);
   connection.next_clock_probe = {};
 }
@@ -401,9 +444,13 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
     connection.home = Home{routes.cluster, routes.dc};
     coordinators_[coordinator].last_home = connection.home;
     connection.epoch = routes.epoch;
+    connection.round_trip = std::min(connection.round_trip, now - asked);
     connection.is_degraded = routes.is_degraded;
     if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
       connection.next_probe = {now + settings_.probe_interval};
+    const std::optional<size_t> position = position_of(routes.member);
+    if (position && is_home(coordinator))
+      spread_.on_report(*position, routes, now - asked - connection.round_trip, now);
     if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
     if (is_home(coordinator)) home_round_trip_ = std::min(home_round_trip_, now - asked);
   }
@@ -430,9 +477,8 @@ void Router::take_ring(size_t source, msg::Routes routes, Instant now) {
   spread_.set_members(table_.members());
   ranking_.resize(members_.size());
   std::iota(ranking_.begin(), ranking_.end(), 0);
-  std::ranges::stable_sort(ranking_, {}, [this](size_t position) {
-    return hash64(table_.members()[position].endpoint, seed_);
-  });
+  std::ranges::stable_sort(ranking_, {},
+                           [this](size_t position) { return spread_.rank_of(position); });
   next_ring_ = {now + kBackoffMin + kPausePerRingByte * static_cast<int64_t>(table_.bytes())};
   tick_soon(now);
 }
@@ -457,6 +503,7 @@ void Router::on_tick(Instant now, RouterActions* actions) {
   connect_members(now, actions);
   update_targets(now);
   close_unneeded(now, actions);
+  age_pins(now);
 }
 
 void Router::ask_for_ring(Instant now, RouterActions* actions) {
@@ -485,7 +532,10 @@ void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
   // A coordinator that gets no requests shows a newer epoch only in its answer to a probe.
   const bool is_behind = is_home(coordinator) && connection.epoch < table_epoch_ &&
                          connection.next_probe.pause == Duration::zero();
-  if (is_late || is_behind || now >= connection.next_probe.until)
+  const std::optional<size_t> position = position_of(connection.member);
+  const bool is_report_due =
+      position && !connection.probed_at && spread_.take_due_report(*position, now);
+  if (is_late || is_behind || is_report_due || now >= connection.next_probe.until)
     probe(coordinator, false, now, actions);
   if (is_late) next_tick_ = std::min(next_tick_, now + patience);
 }

@@ -17,6 +17,8 @@
 // - While a put is in flight, later requests for its key follow it, and so stay in order. A put
 //   also follows the latest get. Gets do not follow each other, or a hot key would never leave a
 //   coordinator that is slow.
+// - The last copies of an ap put may still be on their way when it ends. So for a moment, the key's
+//   puts and its gets with their own R keep following it.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again.
 // - A client with little load keeps two coordinators, which it draws at random.
@@ -55,6 +57,7 @@ struct RouterSettings {
   Duration needed_for = 60s;     ///< It then stays needed for this time.
   Duration probe_interval = 5s;  ///< Keeps a coordinator's clock, epoch and health up to date.
   Duration silence = 200ms;      ///< The waits for replies and probes derive from this.
+  std::shared_ptr<LoadSpread::Shared> shared = nullptr;  ///< If null, the router has its own.
 };
 
 struct RouterActions {
@@ -78,6 +81,9 @@ class Router {
   /// Asks for the ring without waiting for requests, if routing is enabled.
   void start(Instant now);
 
+  /// Ranks the members anew, so that a child process does not prefer those of its parent.
+  void reseed(uint64_t seed) { spread_.reseed(seed); }
+
   size_t size() const { return coordinators_.size(); }
   const Endpoint& endpoint(size_t coordinator) const { return coordinators_[coordinator].endpoint; }
   bool is_listed(size_t coordinator) const { return coordinator < listed_; }
@@ -89,6 +95,8 @@ class Router {
   /// Returns the coordinator for the first try. Call end() with the same request later.
   size_t begin(const ClientMessage& request, Instant now);
   void end(const ClientMessage& request);
+  /// So many requests wait in the client for their first try.
+  void on_waiting(size_t requests, Instant now) { spread_.on_waiting(requests, now); }
   /// Later requests for the key follow this one to its new coordinator.
   void on_retry(const ClientMessage& request, size_t coordinator);
   /// For a moment after the last connection to the home has ended, others may yet be made. Returns
@@ -100,6 +108,9 @@ class Router {
     return is_listed(coordinator) ? !coordinators_[coordinator].is_unused_twin
                                   : is_home(coordinator);
   }
+  bool is_routing() const { return is_routing_ && spread_.has_targets(); }
+  /// Returns true if the coordinator has recently reported that it is short of processor time.
+  bool is_saturated(size_t coordinator, Instant now) const;
   bool knows_clock(size_t coordinator) const {
     return coordinators_[coordinator].connection.offset.clock() != 0;
   }
@@ -116,8 +127,9 @@ class Router {
   void on_sent(size_t coordinator, Instant now);
   /// The coordinator has given a request its final answer.
   void on_served(const ClientMessage& request, size_t coordinator, Answer answer, Instant now);
-  /// The coordinator has answered a get with values of this size.
-  void on_values(size_t coordinator, size_t bytes);
+  /// That answer was to the first try, and took this time.
+  void on_latency(const ClientMessage& request, const ClientReply& reply, size_t coordinator,
+                  Duration latency, Instant now);
   /// A try has failed, and another coordinator might have served it.
   void on_failed(const ClientMessage& request, size_t coordinator, Instant now);
   /// The coordinator has refused a try for overload, or as late. It gets fewer reads for a while,
@@ -176,6 +188,7 @@ class Router {
     std::optional<Home> home;  ///< Set if its last answer to a probe was ok.
     Epoch epoch = 0;
     ClockOffset offset;
+    Duration round_trip = Duration::max();  ///< The shortest of a probe.
     bool is_degraded = false;
     bool is_silent = false;
     std::optional<Instant> asked_at;   ///< The first request since it was last heard.
@@ -204,6 +217,8 @@ class Router {
     size_t coordinator = 0;
     uint64_t disconnects = 0;  ///< The coordinator's count then. A further one voids the pin.
     uint32_t requests = 0, puts = 0;
+    size_t writer = 0;         ///< The coordinator of the last put.
+    unsigned writer_life = 0;  ///< That counts for so many further passes of age_pins().
   };
 
   bool is_home(size_t coordinator) const;
@@ -214,7 +229,9 @@ class Router {
   std::optional<size_t> position_of(MemberNumber number) const;
   std::optional<size_t> twin_of(size_t coordinator) const;
   void count_request(Instant now);
-  size_t choose(const ClientMessage& request, Instant now);
+  size_t choose(const ClientMessage& request, Pin* pin, Instant now);
+  void note_writer(Pin* pin, Route* route) const;
+  void age_pins(Instant now);
   std::optional<size_t> place_of(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
   void leave(size_t coordinator, Instant now);
@@ -235,7 +252,6 @@ class Router {
 
   const RouterSettings settings_;
   const size_t listed_;
-  const uint64_t seed_;
   const uint64_t clock_;
   std::vector<Coordinator> coordinators_;
   size_t preferred_ = 0;         ///< The listed coordinator for requests that are not routed.
@@ -246,7 +262,7 @@ class Router {
   unsigned requests_ = 0;  ///< Counted until the ticks begin.
   Instant first_request_{};
   Instant next_tick_ = Instant::max();
-  Instant demand_since_{};
+  Instant demand_since_{}, pins_aged_at_{};
 
   std::optional<Home> home_;
   size_t home_entry_ = 0;         ///< The listed coordinator that led to it.
@@ -262,7 +278,7 @@ class Router {
   std::vector<size_t> ranking_;  ///< Their positions, in this client's own random order.
   LoadSpread spread_;
   std::vector<size_t> fallbacks_;           ///< The home's coordinators that speak, the best first.
-  std::unordered_map<uint64_t, Pin> pins_;  ///< By a hash of the key. Never iterated.
+  std::unordered_map<uint64_t, Pin> pins_;  ///< By a hash of the key. Its order never matters.
 };
 
 }  // namespace kv

@@ -58,7 +58,7 @@ msg::RouteRing ring_for_client(const ClusterMap& map, const std::string& dc,
     ring.keyspaces.push_back({keyspace.name, keyspace.id, keyspace.created, position->second,
                               keyspace.kind == KeyspaceKind::cp,
                               quorums_overlap(keyspace, placement), keyspace.groups.separator,
-                              keyspace.groups.fields});
+                              keyspace.groups.fields, !keyspace.last_write_wins});
   }
   return ring;
 }

@@ -140,7 +140,10 @@ struct CoordinatorService::Receiver {
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
   void on(msg::MintDurable&& answer) const { service.route(answer, now); }
   void on(msg::Merged&& answer) const { service.route(std::move(answer), now); }
-  void on(msg::ReadDone&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::ReadDone&& answer) const {
+    service.routing_.on_read_done(service.answering_, answer, now);
+    service.route(std::move(answer), now);
+  }
   void on(msg::PutFound&& answer) const { service.route(std::move(answer), now); }
   void on(msg::RegisterTold&& answer) const { service.route(std::move(answer), now); }
   void on(msg::ScanPageDone&& answer) const { service.route(std::move(answer), now); }
@@ -324,6 +327,16 @@ std::optional<CoordinatorService::Objection> CoordinatorService::why_not_serving
   return std::nullopt;
 }
 
+bool CoordinatorService::is_saturated(Instant now) {
+  constexpr Duration kMeasuredTimeMin = 250ms;
+  if (settings_.processor_use && now - processor_read_at_ >= kMeasuredTimeMin) {
+    const ProcessorUse before = std::exchange(processor_use_, settings_.processor_use());
+    was_saturated_ =
+        kv::is_saturated(before, processor_use_, now - std::exchange(processor_read_at_, now));
+  }
+  return was_saturated_;
+}
+
 void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& request,
                                      const ClientAccess* access, Instant now) {
   msg::Routes routes;
@@ -342,6 +355,8 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   routes.cluster = map.cluster;
   routes.dc = self.labels.dc;
   routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
+  routes.requests = counters_.requests + 1;
+  routes.is_saturated = is_saturated(now);
   routes.has_ring = request.with_ring;
   if (request.with_ring) routes.ring = ring_for_client(map, routes.dc, access);
   outbox_.add(client, routes);
@@ -403,6 +418,7 @@ bool CoordinatorService::is_in_time(PeerId client, Request* request, Instant now
 template <typename Request>
 void CoordinatorService::arrive(const RequestAdmission::Origin& origin, Request& request,
                                 Instant now) {
+  ++counters_.requests;
   const Keyspace* keyspace = keyspace_for(request, origin.connection);
   if (keyspace == nullptr || !is_in_time(origin.connection, &request, now)) return;
   if (!needs_admission(request, origin.client == 0) ||
@@ -743,6 +759,8 @@ void CoordinatorService::send(const std::vector<ToNode>& requests, Instant now,
             routing_.silence().disconnected(request.to, now);
           } else {
             routing_.silence().asked(request.to, now);
+            if constexpr (std::is_same_v<decltype(message), const msg::Read&>)
+              routing_.on_read_sent(request.to, message.id, now);
           }
           if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
         },

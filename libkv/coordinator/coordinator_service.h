@@ -13,6 +13,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -20,6 +21,7 @@
 #include <variant>
 
 #include "libkv/base/environment.h"
+#include "libkv/base/processor_use.h"
 #include "libkv/coordinator/admin_desk.h"
 #include "libkv/coordinator/cp/register_machine.h"
 #include "libkv/coordinator/cp/register_read.h"
@@ -51,7 +53,8 @@ struct CoordinatorSettings {
   size_t memory_bytes = 2 * limits::operations_bytes_max;
   uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
   uint64_t clock = 0;                      ///< Which monotonic clock it reads (base/host_clock.h).
-  Duration busy_max = PauseBacklog::kBusyMax;  ///< A longer gap between two events is a pause.
+  Duration busy_max = PauseBacklog::kBusyMax;   ///< A longer gap between two events is a pause.
+  std::function<ProcessorUse()> processor_use;  ///< Measures its thread for clients, if set.
   RoutingSettings routing;
   PutSettings put;
   GetSettings get;
@@ -60,7 +63,7 @@ struct CoordinatorSettings {
 };
 
 struct CoordinatorCounters {
-  uint64_t puts = 0, gets = 0, scans = 0;
+  uint64_t requests = 0, puts = 0, gets = 0, scans = 0;
   uint64_t answers_ok = 0, answers_unavailable = 0, answers_unknown = 0, answers_refused = 0;
   uint64_t busy = 0, late_answers = 0, replans = 0, not_sent = 0;
   uint64_t grouped = 0, handed_over = 0, fallback_answers = 0;
@@ -123,6 +126,7 @@ class CoordinatorService final : public LoopHandler {
   };
   std::optional<Objection> why_not_serving() const;
   void begin_event(Instant now);
+  bool is_saturated(Instant now);
   void send_routes(PeerId client, const msg::GetRoutes& request, const ClientAccess* access,
                    Instant now);
   template <typename Request>
@@ -224,6 +228,9 @@ class CoordinatorService final : public LoopHandler {
   RequestAdmission admission_;
   UnsentReplies unsent_{transport_, settings_.memory_bytes / 8};
   PauseBacklog pause_backlog_{settings_.busy_max};
+  ProcessorUse processor_use_;
+  Instant processor_read_at_{};
+  bool was_saturated_ = false;  ///< Between the last two such readings.
   RetryBudget hedges_;
   struct Backlog {
     unsigned requests = 0;

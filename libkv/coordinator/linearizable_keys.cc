@@ -154,7 +154,7 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
   const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
   if (!request.handed_on && handover_.is_contended(name, now)) {
     if (const auto leader = handover_.leader_of(keyspace, request.key.view(), now)) {
-      handover_.hand_on(client, request, *leader, now);
+      handover_.hand_on(name, client, request, *leader, now);
       return Replies();
     }
   }
@@ -192,10 +192,11 @@ bool LinearizableKeys::hand_on(RegisterMachine& machine, Instant now) {
   if (keyspace == nullptr || machine.serves_others()) return false;
   const auto leader = handover_.leader_of(*keyspace, key.key.view(), now);
   if (!leader) return false;
-  handover_.begin(RegisterDesk::name_of(keyspace->id, key.key.view()), now);
+  const std::string name = RegisterDesk::name_of(keyspace->id, key.key.view());
+  handover_.begin(name, now);
   for (const RegisterMachine::Asked& asked : machine.take_left()) {
     --in_rounds_;
-    handover_.hand_on(static_cast<PeerId>(asked.client), asked.request, *leader, now);
+    handover_.hand_on(name, static_cast<PeerId>(asked.client), asked.request, *leader, now);
   }
   return true;
 }

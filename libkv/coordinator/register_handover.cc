@@ -46,11 +46,11 @@ void RegisterHandover::begin(const std::string& name, Instant now) {
 
 bool RegisterHandover::is_contended(const std::string& name, Instant now) const {
   const auto found = contended_.find(name);
-  return found != contended_.end() && now < found->second;
+  return (found != contended_.end() && now < found->second) || handed_keys_.contains(name);
 }
 
-void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, MemberNumber to,
-                               Instant now) {
+void RegisterHandover::hand_on(const std::string& name, PeerId client,
+                               const RegisterRequest& request, MemberNumber to, Instant now) {
   const msg::RequestId id = next_id_++;
   std::optional<msg::PutDone> doubt;
   if (request.in_doubt)
@@ -61,7 +61,8 @@ void RegisterHandover::hand_on(PeerId client, const RegisterRequest& request, Me
                   std::move(doubt),
                   to,
                   request.deadline,
-                  std::min(request.deadline, now + kPatience)};
+                  std::min(request.deadline, now + kPatience),
+                  handed_keys_.insert(name)};
   wake_ = std::min({wake_, waiting_[id].until, now + kLookAgainAfter});
   std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
              message_of(request, id, now));
@@ -84,7 +85,9 @@ std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply rep
     doubt->epoch = put->epoch;
     *put = std::move(*doubt);
   }
+  if (put != nullptr) put->was_handed_on = true;
   const PeerId client = found->second.client;
+  handed_keys_.erase(found->second.name);
   waiting_.erase(found);
   return Told{client, std::move(reply)};
 }
@@ -114,6 +117,7 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
     late.emplace_back(waiting.client, waiting.is_change
                                           ? fill(msg::PutDone(), Answer::unknown)
                                           : fill(msg::GetDone(), Answer::unavailable));
+    handed_keys_.erase(waiting.name);
     it = waiting_.erase(it);
   }
   // A member's silence is measured only while its kv-node owes an answer.

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,10 +32,11 @@ class RegisterHandover {
   /// The member whose coordinator is to have the key's rounds. None: this one, or nobody is seen.
   std::optional<MemberNumber> leader_of(const Keyspace& keyspace, BytesView key, Instant now) const;
 
-  /// From now on, for a moment, the key's requests are handed on.
+  /// The key's requests are handed on for a moment, and while any of them is unanswered.
   void begin(const std::string& name, Instant now);
   bool is_contended(const std::string& name, Instant now) const;
-  void hand_on(PeerId client, const RegisterRequest& request, MemberNumber to, Instant now);
+  void hand_on(const std::string& name, PeerId client, const RegisterRequest& request,
+               MemberNumber to, Instant now);
 
   using Told = std::pair<PeerId, ClientReply>;
   /// None: it was not awaited.
@@ -54,6 +56,7 @@ class RegisterHandover {
     MemberNumber leader = 0;
     Instant deadline{};
     Instant until{};  ///< When it is given up, unless the leader is only slow.
+    std::multiset<std::string>::iterator name;  ///< In handed_keys_.
   };
   bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
@@ -65,6 +68,7 @@ class RegisterHandover {
   Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
+  std::multiset<std::string> handed_keys_;    ///< Their later requests must not overtake these.
   std::map<msg::RequestId, Waiting> waiting_;
   Instant wake_ = Instant::max();  ///< Not after the first that has waited for too long.
 };

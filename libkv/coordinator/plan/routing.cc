@@ -113,6 +113,24 @@ void Routing::note(const MemberNote& note, Instant now) {
   if (!opinion.up) opinion.heard_until = now + settings_.heard_for;
 }
 
+void Routing::on_read_sent(MemberNumber member, msg::RequestId id, Instant now) {
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end() || found->second.dc != own_dc_) return;
+  Opinion& opinion = found->second;
+  slow_.on_sent(member, now);
+  if (opinion.timed_read != 0 && now - opinion.timed_read_sent < settings_.patience) return;
+  opinion.timed_read = id;
+  opinion.timed_read_sent = now;
+}
+
+void Routing::on_read_done(MemberNumber member, const msg::ReadDone& done, Instant now) {
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end() || found->second.timed_read != done.id) return;
+  found->second.timed_read = 0;
+  if (done.answer == Answer::ok && done.record.value_bytes() <= SlowMembers::kTimedBytesMax)
+    slow_.on_answer(member, now - found->second.timed_read_sent, now);
+}
+
 void Routing::on_transfers(const Transfers& transfers) {
   for (auto& [member, opinion] : opinions_) opinion.link = transfers.of(member);
   silence_.on_transfers(transfers);
@@ -205,6 +223,7 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   candidate.backed_off = now < opinion.back_off_until;
   candidate.live = candidate.up && now >= opinion.stops_until &&
                    !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
+  candidate.slow = slow_.is_at_limit(member, now);
   candidate.near = opinion.dc == own_dc_;
   candidate.full = opinion.full;
   candidate.cold = opinion.cold_for > 0;

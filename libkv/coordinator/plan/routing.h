@@ -31,6 +31,7 @@
 #include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
 #include "libkv/ring/view.h"
+#include "libkv/transport/slow_members.h"
 
 namespace kv {
 
@@ -73,6 +74,7 @@ struct Candidate {
   bool up = false;          ///< By the view, or heard of late: else it is the last to be tried.
   bool live = false;        ///< Up, and not stopping. Otherwise it is given up.
   bool backed_off = false;  ///< It was late repeatedly, so others are asked first.
+  bool slow = false;        ///< It has had all the reads that its speed warrants for now.
   bool near = false;        ///< In the coordinator's data centre.
   bool full = false;        ///< By the view, its disk has room for deletes only.
   bool cold = false;        ///< It has come back, and answered little since: its memory fills.
@@ -101,6 +103,9 @@ class Routing {
   /// Takes labels and liveness over, and forgets who is no longer a member.
   void on_view(const View& view);
   void note(const MemberNote& note, Instant now);
+  /// One read of each member is timed at a time, even if its get ends without the answer.
+  void on_read_sent(MemberNumber member, msg::RequestId id, Instant now);
+  void on_read_done(MemberNumber member, const msg::ReadDone& done, Instant now);
   void on_transfers(const Transfers& transfers);
   /// The member's kv-node has told the time.
   void hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now);
@@ -149,6 +154,8 @@ class Routing {
     Instant stops_until{};  ///< It has said that it stops.
     Duration lag{};
     Instant lag_until{};
+    msg::RequestId timed_read = 0;
+    Instant timed_read_sent{};
     unsigned notes = 0;
     unsigned cold_for = 0;  ///< Answers.
     Pace pace;
@@ -166,6 +173,7 @@ class Routing {
   RoutingSettings settings_;
   std::map<MemberNumber, Opinion> opinions_;
   MemberSilence silence_;
+  SlowMembers slow_{own_member_};
   std::set<uint32_t> dcs_up_;
   uint32_t own_dc_ = 0;
 };

@@ -24,7 +24,8 @@ Duration lag_limit(const Plan& plan) {
 Readers readers_of(const Plan& plan, QuorumRule::Slots slots) {
   Readers readers;
   const auto rank = [limit = lag_limit(plan)](const Candidate& c) {
-    return std::tuple(read_rank(c), !c.near || c.lag > limit ? c.quick : Duration(), c.distance);
+    return std::tuple(read_rank(c), c.slow, !c.near || c.lag > limit ? c.quick : Duration(),
+                      c.distance);
   };
   const auto is_before = [&](const Candidate* a, const Candidate* b) {
     return rank(*a) < rank(*b);

@@ -124,8 +124,9 @@ struct PutDone {
   /// with its value if that was asked for and exists. For *conflict*: the key whose condition
   /// failed.
   std::vector<KeyRecord> records = {};
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
-  static constexpr size_t kLaterFields = 4;
+  bool was_handed_on = false;  ///< The key is contended, so another coordinator has run the rounds.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 5;
 };
 
 /// What a transaction does with a key. On the wire: never change.

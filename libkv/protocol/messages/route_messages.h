@@ -43,7 +43,11 @@ struct RouteKeyspace {
   bool quorums_overlap = false;  ///< Every read quorum meets every write quorum.
   std::string group_separator;   ///< Empty if it has no key groups.
   uint64_t group_fields = 1;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  /// Any replica may coordinate its puts. That is false in an lww keyspace, where a put could be
+  /// lost if two coordinators chose different replicas to draw the timestamps.
+  bool writes_anywhere = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// The part of the cluster map that one client needs.
@@ -70,7 +74,11 @@ struct Routes {
   Duration now{};      ///< A reading of that clock.
   bool has_ring = false;
   RouteRing ring;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  /// One more than the requests of all clients since the coordinator's start. Zero before 0.6.0.
+  uint64_t requests = 0;
+  bool is_saturated = false;  ///< It is short of processor time.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 2;
 };
 
 }  // namespace kv::msg

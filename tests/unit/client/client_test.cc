@@ -394,6 +394,7 @@ struct FakeCoordinator : Answers {
     routes.member = number;
     routes.dc = std::to_string(number);
     routes.clock = clock_name;
+    routes.is_saturated = is_saturated;
     routes.now = Duration(probe.id) + 24h;
     routes.has_ring = probe.with_ring;
     routes.ring.members.push_back({number, endpoint()});
@@ -404,6 +405,8 @@ struct FakeCoordinator : Answers {
   State state = State::running;  ///< While it is paused, no handshake ends.
   bool is_full = false;          ///< Its sockets take no bytes.
   uint64_t clock_name = 0;       ///< If set, it is on another host, whose clock is a day ahead.
+  bool is_saturated = false;
+  bool holds_replies = false;
   int crashes = 0;
 };
 
@@ -425,7 +428,7 @@ class FakeSocket final : public ClientSocket {
   Status flush() override { return status(); }
   Result<std::optional<Frame>> try_receive() override {
     KV_TRY(status());
-    if (read_ == replies_.size()) return std::nullopt;
+    if (read_ == replies_.size() || peer_.holds_replies) return std::nullopt;
     return replies_[read_++];
   }
   LinkState measure(Instant /*now*/) override { return {}; }
@@ -537,6 +540,32 @@ TEST_F(AbsentCallerTest, AfterOneReplyAPutHasADeadlineOnItsCoordinatorsClock) {
     const Duration left = home.puts[0].until - 24h - clock.time.time_since_epoch();
     EXPECT_GT(left, 900ms);
     EXPECT_LE(left, 1s);
+  }
+}
+
+TEST_F(AbsentCallerTest, OnlyASaturatedCoordinatorWithWorkGetsSmallFramesLater) {
+  home.clock_name = 9;
+  for (const bool is_saturated : {false, true}) {
+    home.is_saturated = is_saturated;
+    home.holds_replies = false;
+    home.puts.clear();
+    start({home.endpoint()}, /*pauses_timeouts=*/false);
+    run_for(5500ms);
+    home.holds_replies = true;
+    const auto put = [this](int count) {
+      msg::ClientPut request;
+      request.time_left = 5s;
+      for (int i = 0; i < count; ++i) client->start(request, [](const ClientReply&) {});
+      run_for(1ms);
+      return home.puts.size();
+    };
+    EXPECT_EQ(put(6), 6U);
+    EXPECT_EQ(put(2), is_saturated ? 6U : 8U);
+    EXPECT_EQ(put(1), 9U);
+    EXPECT_EQ(put(1), is_saturated ? 9U : 10U);
+    EXPECT_EQ(client->next_wake() <= clock.time + 20ms, is_saturated);
+    run_for(20ms);
+    EXPECT_EQ(home.puts.size(), 10U);
   }
 }
 

@@ -1,6 +1,7 @@
 // The router against a model of a cluster, whose coordinators answer probes from a real map.
 #include "libkv/client/router.h"
 
+#include <deque>
 #include <map>
 #include <set>
 
@@ -96,9 +97,10 @@ struct RoutedClient {
     routes.now = now.time_since_epoch() + 1h * member;
     routes.has_ring = probe.with_ring;
     if (probe.with_ring) routes.ring = ring_for_client(map, routes.dc, nullptr);
+    routes.requests = (*served)[member] + 1;
     alter(routes);
     router.on_heard(coordinator, routes.epoch);
-    router.on_routes(coordinator, routes, now);
+    router.on_routes(coordinator, routes, now + latencies[member]);
   }
   void pass(Duration time) {
     const Instant end = now + time;
@@ -117,6 +119,7 @@ struct RoutedClient {
   MemberNumber run(const ClientMessage& message) {
     ClientRequest request({}, {&router, 0, &random}, message);
     ClientActions actions;
+    router.on_waiting(waiting, now);
     request.start(now, &actions);
     while (!actions.reply) {
       const ClientActions last = std::exchange(actions, {});
@@ -128,6 +131,8 @@ struct RoutedClient {
         request.on_tick(now, &actions);
       } else {
         sent = last.send->message;
+        ++(*served)[member_at(to)];
+        now += latencies[member_at(to)];
         router.on_heard(to, map.epoch);
         request.on_reply(reply_to_sent(member_at(to)), now, &actions);
         if (!misses_quorum(member_at(to))) return member_at(to);
@@ -142,6 +147,7 @@ struct RoutedClient {
   }
   ClientReply reply_to_sent(MemberNumber member) const {
     ClientReply reply;
+    std::get<msg::PutDone>(reply).was_handed_on = hands_on;
     if (std::holds_alternative<msg::ClientGet>(sent)) reply = msg::GetDone();
     std::visit(
         [&](auto& done, const auto& asked) {
@@ -173,6 +179,10 @@ struct RoutedClient {
   MemberNumber own_host = 0;
   std::function<void(msg::Routes&)> alter = [](msg::Routes&) {};
   std::set<size_t> open;
+  size_t waiting = 1000;  ///< Further requests, which make it a heavy client.
+  bool hands_on = false;
+  std::map<MemberNumber, Duration> latencies;
+  std::shared_ptr<Shares> served = std::make_shared<Shares>();  ///< Clients may share it.
   ClientMessage sent;
   unsigned probes = 0, setbacks = 0;
 };
@@ -218,6 +228,129 @@ TEST(Router, ConsecutiveGetsShareACoordinatorIfEachMemberHasAllKeys) {
   RoutedClient client(routed_map(3));
   client.load();
   EXPECT_LE(client.load(200).size(), 2U);
+}
+
+/// Returns the number of coordinators that a hundred puts of new keys use.
+size_t writers_of(RoutedClient& client, const std::string& keyspace) {
+  std::set<MemberNumber> members;
+  for (int i = 0; i < 100; ++i) {
+    const auto key = static_cast<unsigned>(client.random.next());
+    members.insert(client.run(request_for<msg::ClientPut>(key, keyspace)));
+  }
+  return members.size();
+}
+
+TEST(Router, ABatchStaysWholeUnlessItIsLargeEnoughForAllCoordinators) {
+  RoutedClient client(routed_map(3));
+  for (const auto& [waiting, readers, writers] :
+       {std::array<size_t, 3>{0, 1, 3}, {60, 1, 1}, {500, 3, 3}, {60, 1, 1}}) {
+    client.waiting = waiting;
+    client.load(2000, 5ms);
+    EXPECT_EQ(client.load().size(), readers) << waiting;
+    EXPECT_EQ(writers_of(client, "ap"), writers) << waiting;
+    EXPECT_EQ(writers_of(client, "cp"), writers) << waiting;
+  }
+}
+
+TEST(Router, BatchesOfLwwOrContendedWritesGoToTheFirstReplicas) {
+  ClusterMap map = routed_map(3);
+  map.keyspaces[0].last_write_wins = true;
+  RoutedClient client(map);
+  client.waiting = 60;
+  client.load();
+  EXPECT_EQ(writers_of(client, "ap"), 3U);
+  client.hands_on = true;
+  EXPECT_EQ(writers_of(client, "cp"), 3U);
+  client.hands_on = false;
+  client.load(7000, 10ms);
+  EXPECT_EQ(writers_of(client, "cp"), 1U);
+}
+
+TEST(Router, PutsAndGetsWithTheirOwnRFollowAPutThatHasJustEnded) {
+  RoutedClient client(routed_map(3));
+  client.waiting = 60;
+  client.load();
+  unsigned key = 0;
+  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(key));
+  while (client.replicas_of(key)[0] == favourite) ++key;
+  ASSERT_EQ(client.run(request_for<msg::ClientPut>(key)), favourite);
+  client.waiting = 500;
+  client.pass(900ms);
+  auto get = request_for<msg::ClientGet>(key);
+  get.r = 1;
+  EXPECT_EQ(client.run(get), favourite);
+  EXPECT_EQ(client.run(request_for<msg::ClientPut>(key)), favourite);
+  client.pass(3s);
+  EXPECT_EQ(client.run(get), client.replicas_of(key)[0]);
+}
+
+TEST(Router, ASlowFavouriteIsLeftUntilItHasRecovered) {
+  RoutedClient client(routed_map(3));
+  client.waiting = 60;
+  client.load();
+  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+  client.latencies[favourite] = 10ms;
+  client.load(6000, 1ms);
+  EXPECT_LT(client.load(10'000, 1ms)[favourite], 50U);
+  EXPECT_EQ(client.load<msg::ClientPut>()[favourite], 0U);
+  client.latencies = {};
+  client.load(20'000, 1ms);
+  EXPECT_EQ(client.load(), (Shares{{favourite, 2000}}));
+}
+
+TEST(Router, ABatchIsSpreadWhileItsCoordinatorIsSaturated) {
+  RoutedClient client(routed_map(3));
+  client.waiting = 60;
+  client.load();
+  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+  client.alter = [&](msg::Routes& routes) { routes.is_saturated = routes.member == favourite; };
+  client.load(5000);
+  EXPECT_EQ(client.load(150).size(), 3U);
+  client.alter = [](msg::Routes& routes) { routes.is_saturated = true; };
+  client.load(2000, 5ms);
+  EXPECT_EQ(client.load(150).size(), 3U) << "its own load saturates all members";
+  client.alter = [](msg::Routes& routes) {
+    routes.is_saturated = true;
+    routes.requests += static_cast<uint64_t>(routes.now / 10us);
+  };
+  client.load(2000, 5ms);
+  EXPECT_EQ(client.load().size(), 1U) << "other clients do";
+}
+
+TEST(Router, BusyClientsLoadAllMembersEvenlyWithinTenSeconds) {
+  for (unsigned seed = 0; seed < 12; ++seed) {
+    const unsigned members = seed % 2 == 0 ? 12 : 3;
+    const ClusterMap map = routed_map(members);
+    std::deque<RoutedClient> clients;
+    for (unsigned i = 0; i < 12; ++i) {
+      clients.emplace_back(map, RouterSettings{.enabled = true}, 12 * seed + i).waiting = 30;
+      clients.back().served = clients.front().served;
+    }
+    Shares shares;
+    for (unsigned step = 0; step < 5500; ++step) {
+      for (RoutedClient& client : clients) {
+        shares[client.run(request_for<msg::ClientGet>(step))] += step >= 5000 ? 1 : 0;
+        client.pass(2ms);
+      }
+    }
+    EXPECT_EQ(shares.size(), members);
+    EXPECT_LT(largest_over_mean(shares), 1.4) << seed;
+  }
+}
+
+TEST(Router, ClientsPreferMembersByTheirWeightsAndChildProcessesChooseAgain) {
+  ClusterMap map = routed_map(3);
+  map.members[0].weight *= 2;
+  RoutedClient client(map);
+  client.waiting = 0;
+  client.load();
+  Shares shares;
+  for (unsigned seed = 0; seed < 1000; ++seed) {
+    client.router.reseed(seed);
+    ++shares[client.run(request_for<msg::ClientGet>(0))];
+  }
+  EXPECT_NEAR(shares[1], 500, 60);
+  EXPECT_NEAR(shares[2], 250, 60);
 }
 
 TEST(Router, TheOwnHostComesFirstButCpWritesMeetAtTheFirstReplica) {
@@ -266,11 +399,14 @@ TEST(Router, RequestsFollowAPutOfTheirKeyThatIsInFlight) {
 
 TEST(Router, OverlappingGetsOfOneLargeValueUseAllReplicas) {
   RoutedClient client(routed_map(3));
+  client.waiting = 0;
   client.load();
+  msg::GetDone large;
+  large.record.siblings.emplace_back().value = SharedBytes(std::string(1'000'000, 'v'));
   Shares shares;
   for (int i = 0; i < 30; ++i) {
     const size_t chosen = client.router.begin(request_for<msg::ClientGet>(1), client.now);
-    client.router.on_values(chosen, 1'000'000);
+    client.router.on_latency(msg::ClientGet(), large, chosen, 1ms, client.now);
     ++shares[client.member_at(chosen)];
   }
   EXPECT_EQ(shares.size(), 3U);

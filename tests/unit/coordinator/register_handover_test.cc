@@ -16,7 +16,7 @@ class RegisterHandoverTest : public ::testing::Test {
     tell_liveness_of_leader(Liveness::alive);
     msg::ClientPut put;
     put.time_left = 4s;
-    handover_.hand_on(PeerId{9}, RegisterRequest(put, now_), 2, now_);
+    handover_.hand_on("key", PeerId{9}, RegisterRequest(put, now_), 2, now_);
   }
 
   void tell_liveness_of_leader(Liveness liveness) {
@@ -65,6 +65,13 @@ TEST_F(RegisterHandoverTest, AChangeWaitsForALeaderWhoseDiskStalls) {
   EXPECT_TRUE(handover_.on_reply(done));
 }
 
+TEST_F(RegisterHandoverTest, AKeyStaysContendedUntilItsLastRequestHasEnded) {
+  pass(3s);
+  EXPECT_TRUE(handover_.is_contended("key", now_)) << "a later put would overtake the first";
+  pass(3s);
+  EXPECT_FALSE(handover_.is_contended("key", now_));
+}
+
 TEST_F(RegisterHandoverTest, AChangeWaitsForTwoPausesBeyondItsTime) {
   EXPECT_TRUE(pass(5300ms).empty());
   EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});
@@ -75,7 +82,7 @@ TEST_F(RegisterHandoverTest, ARefusalOfAChangeInDoubtKeepsItsRounds) {
   request.id = 7;
   request.in_doubt = true;
   request.made_in = {{1, 2, 3, 0}};
-  handover_.hand_on(PeerId{9}, request, 2, now_);
+  handover_.hand_on("key", PeerId{9}, request, 2, now_);
   msg::PutDone busy;
   busy.id = 101;
   busy.answer = Answer::busy;

@@ -49,6 +49,24 @@ TEST(Routing, AGetAsksItsOwnMemberAndTheNextUnlessOneWasClearlySlowOfLate) {
   EXPECT_EQ(order(), "231");
 }
 
+TEST(Routing, AMemberThatStallsAgainAndAgainIsReadLast) {
+  testing::SmallRing ring(3, 3, 2, 2);
+  Routing routing(2, {});
+  routing.on_view(ring.publish());
+  Instant now;
+  msg::ReadDone done;
+  for (int i = 0; i < 400; ++i) {
+    for (MemberNumber member = 1; member <= 3; ++member) {
+      routing.on_read_sent(member, ++done.id, now);
+      now += member == 3 && i % 20 == 0 ? 90ms : 200us;
+      routing.on_read_done(member, done, now);
+    }
+  }
+  const Plan plan = ring.plan(routing, now);
+  EXPECT_EQ(readers_of(plan, 0b111)[2]->member, 3);
+  EXPECT_TRUE(plan.candidate(3).live);
+}
+
 TEST(Routing, TimeOutsBackOffAndAnAnswerEndsIt) {
   testing::SmallRing ring(3, 3, 2, 2);
   Routing routing(1, {});
