@@ -6,6 +6,8 @@ export PATH=${KV_BIN:-$project/build}/bin:$project/scripts:$PATH
 work=$(mktemp -d /tmp/kv-bench.XXXXXX)
 export KV_CLUSTER_DIR=$work/kv
 beside=()  # Processes that are to end with the bench.
+cgroups=/sys/fs/cgroup/${work##*/}
+[[ ! -e /sys/fs/cgroup/cpu/cpu.cfs_quota_us ]] || cgroups=/sys/fs/cgroup/cpu/${work##*/}
 
 finish() {
   local pid member
@@ -13,6 +15,10 @@ finish() {
   for member in "$work"/*/member-1; do
     KV_CLUSTER_DIR=${member%/*} kv-cluster down --purge >/dev/null 2>&1 || true
   done
+  if [[ -d $cgroups ]]; then
+    for pid in "${beside[@]}"; do wait "$pid" 2>/dev/null || true; done
+    find "$cgroups" -depth -type d -delete
+  fi
   rm -rf "$work"
 }
 trap finish EXIT
@@ -26,6 +32,38 @@ deploy() {
   kv-cluster up "$@" --netns
   eval "$(kv-cluster env)"
   export KV_ROUTING=${KV_ROUTING:-true}
+  [[ -e $KV_CLUSTER_DIR/member-1/application.toml ]] || (
+    umask 077
+    kv-access add application --role write 2>/dev/null |
+      sed "s|^endpoint = .*|endpoint = \"$(cut -d , -f 1-3 <<<"$KV_ENDPOINT")\"|" >"$KV_CLUSTER_DIR/member-1/application.toml"
+  )
+}
+
+# as_client COMMAND…: runs it as an application of that cluster, which has its own key and knows three members.
+as_client() { env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG="$KV_CLUSTER_DIR/member-1/application.toml" "$@"; }
+
+# limit_host NAME N PID…: models a small host. Together, the processes may run for 1 ms in every N. The control
+# groups are the benchmark's own, and are removed at its end. If N is empty, it does nothing.
+limit_host() {
+  local group=$cgroups/$1 pid
+  [[ -n $2 ]] || return 0
+  mkdir -p "$group"
+  if [[ -e $group/cpu.cfs_quota_us ]]; then
+    echo $(($2 * 1000)) >"$group/cpu.cfs_period_us"
+    echo 1000 >"$group/cpu.cfs_quota_us"
+  else
+    echo +cpu >"$cgroups/cgroup.subtree_control"
+    echo "1000 $(($2 * 1000))" >"$group/cpu.max"
+  fi
+  for pid in "${@:3}"; do echo "$pid" >"$group/cgroup.procs"; done
+}
+
+# limit_members N [MEMBER]: the same for each member of the cluster, or for one. Gateways get no limit.
+limit_members() {
+  local member pid
+  while read -r member _ pid; do
+    limit_host "${KV_CLUSTER_DIR##*/}-$member" "$1" "$pid"
+  done < <(kv-cluster pids | grep "^${2:-[0-9]*} ")
 }
 
 # use_cluster NAME: sets the environment for the cluster in $work/NAME.
