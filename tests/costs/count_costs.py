@@ -185,9 +185,11 @@ class CountedCluster:
         """Lets the clients connect to all members, and counts what the timers cost without requests."""
         self.send("client", "put", "default", 1, 300)
         self.send(*next(case[1:5] for case in CASES if case[0] == "SET"), 300)
-        seconds, counts = self.count_during("idle", lambda: time.sleep(4))
-        for kind, measure in itertools.product(counts, MEASURES):
-            self.idle[kind, measure] = counts[kind][measure] / seconds
+        for _ in range(5):
+            seconds, counts = self.count_during("idle", lambda: time.sleep(0.5))
+            for kind, measure in itertools.product(counts, MEASURES):
+                rate = counts[kind][measure] / seconds
+                self.idle[kind, measure] = min(rate, self.idle.get((kind, measure), rate))
 
     def send(self, sender, *arguments):
         if sender == "client":
