@@ -47,12 +47,12 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 	outcome, a plain put or delete may wait until that try's time is over, a third of the timeout, so that it cannot remove a
 	later put. There are two exceptions:
 
-	- If no replica reports the put and some cannot be asked, a strict put ends as *unknown*, but a sloppy put is applied again. A
+	- If no replica reports the put and some cannot be asked or have restarted since, a strict put ends as *unknown*, but a sloppy put is applied again. A
 	  value that was deleted meanwhile may then come back (history 7). No acknowledged put is lost that way, except in an lww
 	  keyspace, where the repeated put has a new timestamp.
 	- In an ap keyspace, an attempt without a deadline may be applied again, and replace a newer write, if it arrives long after it was
 	  sent. A client on another host sets no deadline before the first reply on a connection, or over a
-	  slow link. Before 0.6.0 it set one only with routing. Two guards cover the usual delays: once a retry has succeeded, the client
+	  slow link. A client before 0.6.0 sets one only with routing. Two guards cover the usual delays: once a retry has succeeded, the client
 	  stops TCP from delivering earlier attempts, and a coordinator refuses them for a short time after a pause ("Deadlines" in
 	  *kv-protocol*(7)). Neither covers a proxy or a queue that holds the attempt back.
 

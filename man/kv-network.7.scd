@@ -28,27 +28,28 @@ second, up to 128 members, and disconnects a minute after that load has ended. W
 a member that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
 *Choice.* A frame costs far more than a request in it, so a client uses few coordinators. It ranks the members at random, by their
-weights, and sends a get to the best-ranked replica of its key. With 8 requests in flight, it does the same with puts. Busy clients
+weights, and sends a get to the best-ranked replica of its key. With at least 8 requests in flight, it does the same with puts. Busy clients
 change their ranks until the coordinators report even loads. A replica on the client's own host comes first.
 
 These requests go to the key's first replica instead:
 
 - transactions, and the puts of a client with fewer requests in flight;
-- all cp puts for a minute, once more than one in 32 has met the writes of another coordinator;
+- all cp puts for a minute, once more than one in 32 has competed with another coordinator for its key;
 - puts in an lww keyspace, requests with their own R or W, and those in a keyspace whose quorums need not overlap.
 
-Among these, too, ap requests prefer the client's own host. While a put is in flight, later requests for its key follow it. For one
+In an ap keyspace, a replica on the client's own host still comes before the first one.
+While a put is in flight, later requests for its key follow it. For one
 to two seconds after an ap put, so do the key's puts and its gets with their own R. A key that is written every second therefore
 keeps its coordinator, unless that is slow or fails.
 
-*Heavy load.* A client spreads its requests if 128 are in flight, where each 2 KiB of a value counts as a further request. It also
+*Heavy load.* A client spreads its requests if at least 128 are in flight, where each 2 KiB of a value counts as a further request. It also
 does so if its coordinator is short of processor time or overloaded. Gets then take turns among the replicas, and writes go to the
 first one. If a coordinator that is short of processor time still has earlier requests, a gateway or C++ client waits for up to
 20 ms to fill the next frame.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
 to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still
-reach every replica, and an ap put still waits for its key's first replica, however slow that is.
+reach every replica, and an ap put still waits for its key's first replica, unless that times out.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means
 the coordinator's. If a request fails at up to three coordinators there, it tries the listed ones. If another data centre then
