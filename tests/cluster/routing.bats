@@ -280,18 +280,18 @@ http_status() {
 }
 
 # bats test_tags=drill, heavy
-@test "clients of three members load nine evenly, and outlive the first three without a failed request" {
+@test "heavy clients of three members load nine evenly, and outlive the first three without a failed request" {
   export KV_TIMER_SPEEDUP=1
   start_hosts 3 --partitions 128 --redis 6379 --http 7080
   kv-bench --workload load --value-bytes 100 --clients 64
   declare -A clients
   for workload in get put; do
-    in_background "${as_client[@]}" kv-bench --workload "$workload" --value-bytes 100 --clients 32 --seconds 3600 \
+    in_background "${as_client[@]}" kv-bench --workload "$workload" --value-bytes 100 --clients 256 --seconds 3600 \
       --timeout 120s --json >"$workload.json"
     clients[$workload]=${helpers[-1]}
   done
   # redis-benchmark ends at the first error.
-  in_background nsenter -t "$host" -n redis-benchmark -t set,get -r 10000 -n 2000 -c 32 -l -q >/dev/null
+  in_background nsenter -t "$host" -n redis-benchmark -t set,get -r 10000 -n 8000 -c 256 -l -q >/dev/null
   clients[redis]=${helpers[-1]}
   kv-cluster add 6
 
