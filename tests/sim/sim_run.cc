@@ -520,6 +520,8 @@ SimRunResult run_seed(const SimRunOptions& options) {
       draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds();
   // Its watches have a deadline, which one get at a time cannot meet over a long link.
   if (world_for(options).has_centres) values.watch_gets_at_once = Thresholds().watch_gets_at_once;
+  // A replica that forgets its puts within one pause must leave a strict retry in doubt.
+  if (world_for(options).only_pauses) values.dropped_puts = Thresholds().dropped_puts;
   const ScopedThresholds drawn(values);
   return SimRun(options).run();
 }
