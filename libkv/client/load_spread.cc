@@ -16,7 +16,7 @@ constexpr uint32_t kStepRequests = 256, kShortStepRequests = 32;
 constexpr size_t kStepsRemembered = 32;
 /// A replica that is closer to the next one by one member may be ahead by so many steps.
 constexpr size_t kStepsPerDistance = 3;
-/// So many bytes of a value cost about as much as a small request.
+/// A value of this size costs about as much as a small request.
 constexpr size_t kBytesPerRequest = 2048;
 /// A change of the order costs each cp key further rounds, so an order outlasts its cause.
 constexpr Duration kOrderKept = 5s, kContentionKept = 60s;

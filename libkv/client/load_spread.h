@@ -67,7 +67,7 @@ class LoadSpread {
 
   void on_begin() { ++shared_->in_flight; }
   void on_end() { --shared_->in_flight; }
-  /// So many further requests wait in the client.
+  /// Counts the requests that wait in the client as part of its load.
   void on_waiting(size_t requests, Instant now) {
     note_load(shared_->in_flight + requests, 0, now);
   }

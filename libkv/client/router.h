@@ -95,7 +95,7 @@ class Router {
   /// Returns the coordinator for the first try. Call end() with the same request later.
   size_t begin(const ClientMessage& request, Instant now);
   void end(const ClientMessage& request);
-  /// So many requests wait in the client for their first try.
+  /// Reports the number of requests that wait in the client for their first try.
   void on_waiting(size_t requests, Instant now) { spread_.on_waiting(requests, now); }
   /// Later requests for the key follow this one to its new coordinator.
   void on_retry(const ClientMessage& request, size_t coordinator);

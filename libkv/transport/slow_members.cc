@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kComparisonInterval = 200ms;
 /// A smaller difference between two latencies is noise of the schedulers.
 constexpr Duration kLatencyNoise = 200us;
-/// What remains of a member's rate, by its number of strikes.
+/// A slow member keeps this fraction of its rate. The index is its number of strikes.
 constexpr std::array kRateKept = {1.0, 1.0, 0.75, 0.5, 0.25};
 constexpr unsigned kStrikesMax = kRateKept.size() - 1;
 /// Even the slowest member gets a request this often, so that its recovery shows.

@@ -32,7 +32,7 @@ class SlowMembers {
   /// A sample of the answers is enough. They should be of similar requests.
   void on_answer(uint16_t member, Duration latency, Instant now);
 
-  /// Returns true if the member has had all the requests that its limit allows for now.
+  /// Returns true if the member's rate limit allows no request at `now`.
   bool is_at_limit(uint16_t member, Instant now) const;
   /// Returns true if the member has stayed slow although its limit has fallen repeatedly.
   bool is_slow(uint16_t member, Instant now) const;

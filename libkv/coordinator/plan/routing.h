@@ -74,7 +74,7 @@ struct Candidate {
   bool up = false;          ///< By the view, or heard of late: else it is the last to be tried.
   bool live = false;        ///< Up, and not stopping. Otherwise it is given up.
   bool backed_off = false;  ///< It was late repeatedly, so others are asked first.
-  bool slow = false;        ///< It has had all the reads that its speed warrants for now.
+  bool slow = false;        ///< It has reached its rate limit for reads (slow_members.h).
   bool near = false;        ///< In the coordinator's data centre.
   bool full = false;        ///< By the view, its disk has room for deletes only.
   bool cold = false;        ///< It has come back, and answered little since: its memory fills.
