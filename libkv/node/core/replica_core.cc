@@ -127,8 +127,8 @@ void ReplicaCore::on_unreadable_hints(const UnreadableHints& hints) {
     environment.log.error("data_damaged", {{"what", error.what}});
     partitions.refilling.mark_hints_lost(&batch);
   }
-  if (!batch.empty())
-    (void)store.apply(batch);  // Where nothing can be written, memory has the debts.
+  // Damage::settle_pending() writes the debts for lost hints as soon as it can.
+  if (!batch.empty() && !store.apply(batch)) partitions.refilling.mark_hints_lost(&batch);
 }
 
 void ReplicaCore::note_unread(const PartitionKey& partition, const Error& why) {

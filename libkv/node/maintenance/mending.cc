@@ -148,8 +148,7 @@ Status Mending::drop(const PartitionKey& wanted, const std::vector<KeyRange>& da
   for (const PartitionKey& partition : hit) {
     core_.partitions.refilling.mark_ranges(partition, damaged, &marks);
     if (accepted_.contains(partition)) core_.partitions.refilling.accept_loss(partition);
-    // It may be marked in memory alone, since the disk was full.
-    marks.put(partition_row_key(Space::refilling, partition), {});
+    core_.partitions.refilling.rewrite_mark(partition, &marks);
   }
   if (!marks.empty()) KV_TRY(core_.store.apply(marks));
   // The trees are built anew from what is left.

@@ -244,7 +244,7 @@ void Purges::keep_up(const MapPointer& before) {
       const bool fills = standing_of(row, states.member).filling;
       if (!fills || !is_new_here(partition, before)) states.refilling.mark(partition, &marks);
       states.outdated.insert(partition);
-      const bool is_kept = outdated.contains(partition) && !drops_wait_;
+      const bool is_kept = outdated.contains(partition) && !has_failed_write_;
       const bool has_keyspace = is_used(*states.map, *states.map->placement(partition.placement));
       if (!has_keyspace || (!is_kept && may_drop_at_once(partition))) stale.push_back(partition);
     } else if (states.in_doubt || states.refilling.contains(partition)) {
@@ -253,22 +253,31 @@ void Purges::keep_up(const MapPointer& before) {
       kept_up.push_back(partition);
     }
   }
-  const bool is_marked = marks.empty() || core_.store.apply(marks);
-  const std::vector<PartitionKey> dropped =
-      is_marked ? drop_stale(stale) : std::vector<PartitionKey>();
-  drops_wait_ = dropped.size() < stale.size();
+  // If this fails, a restart finds the same copies outdated, because their rounds are unchanged.
+  if (!marks.empty()) (void)core_.store.apply(marks);
+  const std::vector<PartitionKey> dropped = drop_stale(stale);
+  has_failed_write_ = dropped.size() < stale.size();
   kept_up.insert(kept_up.end(), dropped.begin(), dropped.end());
   catch_up(kept_up);
 }
 
+/// A round counts only once it is written. Otherwise the purge would be closed, and after a restart
+/// a complete copy would seem outdated, and be dropped.
 void Purges::catch_up(const std::vector<PartitionKey>& partitions) {
+  PartitionStates& states = core_.partitions;
   WriteBatch batch;
   for (const PartitionKey& partition : partitions) {
-    core_.partitions.rounds.raise(partition, core_.partitions.map->row(partition)->round, &batch);
-    core_.partitions.outdated.erase(partition);
+    states.refilling.rewrite_mark(partition, &batch);
+    states.rounds.write(partition, states.map->row(partition)->round, &batch);
   }
-  // Should this fail, memory has it, and a restart finds the copies behind.
-  if (!batch.empty()) (void)core_.store.apply(batch);
+  if (!batch.empty() && !core_.store.apply(batch) && !KV_PLANTED(trust_unwritten_rounds)) {
+    has_failed_write_ = true;
+    return;
+  }
+  for (const PartitionKey& partition : partitions) {
+    states.rounds.raise(partition, states.map->row(partition)->round);
+    states.outdated.erase(partition);
+  }
 }
 
 bool Purges::is_new_here(const PartitionKey& partition, const MapPointer& before) const {
@@ -295,7 +304,10 @@ void Purges::on(Asker asker, const msg::DropCopy& request, Instant) {
 /// Returns the copies that were dropped. REQUIRES: `stale` is sorted.
 std::vector<PartitionKey> Purges::drop_stale(const std::vector<PartitionKey>& stale) {
   std::vector<PartitionKey> dropped;
-  if (stale.empty()) return dropped;
+  WriteBatch marks;
+  for (const PartitionKey& partition : stale)
+    core_.partitions.refilling.rewrite_mark(partition, &marks);
+  if (stale.empty() || (!marks.empty() && !core_.store.apply(marks))) return dropped;
   const std::vector<PartitionKey> held = core_.partitions.held();
   std::vector<PartitionKey> rest;
   std::set_difference(held.begin(), held.end(), stale.begin(), stale.end(),
@@ -320,7 +332,7 @@ void Purges::on_time() {
     settle_at_ = core_.now() + 1s;
     core_.partitions.tally.settle(schedule_.old_enough());
   }
-  if (waits_ || drops_wait_) keep_up(core_.partitions.map);
+  if (waits_ || has_failed_write_) keep_up(core_.partitions.map);
 }
 
 }  // namespace kv

@@ -50,8 +50,8 @@ class Purges {
   ReplicaCore& core_;
   PurgeSchedule schedule_{core_};
   Instant settle_at_{};
-  bool waits_ = false;       // For partitions to refill.
-  bool drops_wait_ = false;  // A drop has failed, and is retried.
+  bool waits_ = false;             // For partitions to refill.
+  bool has_failed_write_ = false;  // A drop or the row of a round has failed, and is retried.
 };
 
 }  // namespace kv

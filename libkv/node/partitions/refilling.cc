@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "libkv/base/planted.h"
 #include "libkv/meta/decimal_row.h"
 #include "libkv/node/formats/key_layout.h"
 
@@ -51,6 +52,11 @@ void Refilling::mark(const PartitionKey& partition, WriteBatch* batch) {
     accepted_.erase(partition);
     batch->put(partition_row_key(Space::refilling, partition), {});
   }
+}
+
+void Refilling::rewrite_mark(const PartitionKey& partition, WriteBatch* batch) const {
+  if (partitions_.contains(partition) && !KV_PLANTED(trust_unwritten_marks))
+    batch->put(partition_row_key(Space::refilling, partition), {});
 }
 
 void Refilling::mark_all(WriteBatch* batch) {

@@ -29,6 +29,9 @@ class Refilling {
   static Result<Refilling> load(Engine& engine, UnreadableRows* unreadable);
 
   void mark(const PartitionKey& partition, WriteBatch* batch);
+  /// Adds the row of a marked partition again, because the write of its first batch may have
+  /// failed.
+  void rewrite_mark(const PartitionKey& partition, WriteBatch* batch) const;
   /// As mark(), for a copy that has lost only these ranges.
   void mark_ranges(const PartitionKey& partition, std::vector<KeyRange> lost, WriteBatch* batch);
   /// Returns the ranges in which the copy may lack records. After a restart that is all of it.

@@ -24,9 +24,12 @@ Round Rounds::of(const PartitionKey& partition) const {
   return found == rounds_.end() ? 0 : found->second;
 }
 
-void Rounds::raise(const PartitionKey& partition, Round round, WriteBatch* batch) {
+void Rounds::raise(const PartitionKey& partition, Round round) {
+  if (round > of(partition)) rounds_[partition] = round;
+}
+
+void Rounds::write(const PartitionKey& partition, Round round, WriteBatch* batch) const {
   if (round <= of(partition)) return;
-  rounds_[partition] = round;
   batch->put(partition_row_key(Space::round, partition), encode_number_row(round));
 }
 

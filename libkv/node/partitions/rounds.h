@@ -18,8 +18,10 @@ class Rounds {
   static Result<Rounds> load(Engine& engine, UnreadableRows* unreadable);
 
   Round of(const PartitionKey& partition) const;
-  /// Never lowers it. Counts at once; the row goes into `batch`.
-  void raise(const PartitionKey& partition, Round round, WriteBatch* batch);
+  /// Adds the row for a higher round to `batch`. Call raise() once the batch is applied.
+  void write(const PartitionKey& partition, Round round, WriteBatch* batch) const;
+  /// Never lowers it.
+  void raise(const PartitionKey& partition, Round round);
 
  private:
   std::map<PartitionKey, Round> rounds_;

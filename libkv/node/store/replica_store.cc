@@ -55,6 +55,7 @@ bool ReplicaStore::refuses_values() const {
 }
 
 Status ReplicaStore::drop(const std::vector<KeyRange>& ranges) {
+  KV_TRY(note_damage());
   for (const KeyRange& range : ranges) {
     const auto done = durable.drop_range(range, durability);
     if (!done) return fail(done.error());

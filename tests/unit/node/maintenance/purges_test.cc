@@ -523,6 +523,35 @@ TEST_F(PurgesTest, TheOnlyCopyStaysWhateverItHasMissed) {
   EXPECT_EQ(values(read("k").record), std::vector<std::string>{"v"});
 }
 
+TEST_F(PurgesTest, ARoundThatCannotBeWrittenHoldsThePurgeUp) {
+  open();
+  mint("k", "v");
+  engine->refuse_with = ErrorKind::no_space;
+  replica->set_map(purging(6, 1, 0));
+  EXPECT_EQ(status().lagging.size(), 4U);
+  engine->refuse_with.reset();
+  pass(100ms);
+  EXPECT_TRUE(status().lagging.empty());
+  start_in_doubt();
+  replica->end_doubt();
+  drop_copy("k");
+  EXPECT_TRUE(holds("k"));
+}
+
+TEST_F(PurgesTest, ADroppedCopyRefillsAfterARestartEvenIfItsFirstMarkHasFailed) {
+  open();
+  mint("k", "v");
+  engine->refuse_with = ErrorKind::no_space;
+  replica->set_map(purging(7, 1, 1));
+  engine->refuse_with.reset();
+  drop_copy("k");
+  ASSERT_FALSE(holds("k"));
+  become_durable();
+  start_in_doubt();
+  replica->end_doubt();
+  EXPECT_TRUE(read("k").refilling);
+}
+
 TEST_F(PurgesTest, ItSaysHowFarItIsOnceThatIsDurable) {
   open();
   engine->sync_by_itself = false;
