@@ -114,7 +114,7 @@ Other tables and rows are absent until they are first written. Numbers in values
 |  engine
 :  log\_cuts
 :  where earlier starts found the log to end, as SEGMENT:OFFSET entries separated by one space. If durable records of the segment
-   were damaged, _!_ and the value of _flushed_ at that time follow
+   were damaged, _!_ and a sequence number follow. Each start reports the damage until _flushed_ exceeds that number
 |  sstable
 :  table number, 16 hexadecimal digits
 :  *MANIFEST ROW*

@@ -19,10 +19,12 @@ namespace kv {
 struct LogCut {
   uint64_t segment = 0;     ///< Its number.
   uint64_t end_offset = 0;  ///< Behind the last of its records that counted.
-  /// Durable records of it were damaged, when all up to this was flushed: each start tells of it
-  /// until more is, though what proved it may be gone.
+  /// Set if durable records of it were damaged. It is the last sequence that was recovered then.
   std::optional<Sequence> damaged_at = std::nullopt;
 
+  /// Each start reports the damage until a later write is flushed, even if the segment is gone. The
+  /// caller's first write records what was lost, and on a full disk that must wait for a flush.
+  bool reports_damage(Sequence flushed) const { return damaged_at && flushed <= *damaged_at; }
   bool operator==(const LogCut&) const = default;
 };
 

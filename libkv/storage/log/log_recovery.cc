@@ -53,7 +53,7 @@ class LogRecoverer {
     for (size_t i = 0; i < segments.size(); ++i)
       KV_TRY(i < wanted ? pass_over(segments[i]) : read_segment(segments, i));
     for (const LogCut& cut : options_.cuts)
-      if (cut.damaged_at == options_.flushed)
+      if (cut.reports_damage(options_.flushed))
         chain_.note_damage_before(path_of(cut.segment), cut.end_offset);
     chain_.end(options_.known_durable);
     found_.last_sequence = chain_.last_sequence();
@@ -131,7 +131,7 @@ class LogRecoverer {
     for (const LogCut& cut : options_.cuts) {
       const bool may_be_there = !segments.empty() && cut.segment >= segments.front().number;
       const bool is_known_anew = !ends_.empty() && cut.segment >= ends_.front().segment;
-      if ((may_be_there || cut.damaged_at == options_.flushed) && !is_known_anew)
+      if ((may_be_there || cut.reports_damage(options_.flushed)) && !is_known_anew)
         cuts.push_back(cut);
     }
     for (LogCut end : ends_) {
@@ -139,7 +139,7 @@ class LogRecoverer {
         return range.file == path;
       };
       if (std::any_of(found_.corruption.begin(), found_.corruption.end(), is_of_it))
-        end.damaged_at = options_.flushed;
+        end.damaged_at = std::max(options_.flushed, found_.last_sequence);
       cuts.push_back(end);
     }
     return cuts;

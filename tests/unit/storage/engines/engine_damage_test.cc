@@ -308,6 +308,13 @@ TEST_F(ADamagedLogTest, KeepsNoFlushForLong) {
   EXPECT_GT(flushes(), 0u);
 }
 
+TEST_F(ADamagedLogTest, IsStillReportedIfOnlyEarlierWritesWereFlushed) {
+  pass(limits::flush_after_damage);
+  ASSERT_GT(flushes(), 0U);
+  world_.end();
+  open_damaged();
+}
+
 TEST_F(ADamagedLogTest, KeepsNoWriterWaiting) {
   for (int n = 0; n < 200; ++n) {
     WriteBatch batch;
