@@ -266,8 +266,9 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
   if (actions.send) send(number, std::move(*actions.send));
 }
 
-/// No coordinator can refuse a try without a deadline. If TCP delivered it long after its retry has
-/// succeeded, it would replace later writes. The rounds of a cp key never make a change twice.
+/// A fallback deadline may be distant, and coordinators before 0.6.0 ignore it. If TCP delivered
+/// such a try long after its retry has succeeded, it could replace later writes. The rounds of a cp
+/// key never make a change twice.
 void Client::withdraw_tries_without_deadline(const Request& request, const ClientReply& reply) {
   const auto* done = std::get_if<msg::PutDone>(&reply);
   if (done == nullptr || done->answer != Answer::ok || done->from_rounds) return;
@@ -283,19 +284,31 @@ void Client::withdraw_tries_without_deadline(const Request& request, const Clien
   }
 }
 
+/// A coordinator would refuse a request that was long on its way over a slow link. Once its clock
+/// is known, a large write keeps its deadline until the link has proven to be slow.
+void Client::adapt_deadline(size_t endpoint, ClientMessage* message) const {
+  // Replicas refuse the earlier tries of a retried put for a minute (node/core/put_memory.cc).
+  constexpr Duration kSlowTransferMax = 50s;
+  const bool knows_clock = router_.knows_clock(endpoint);
+  std::visit(
+      [&](auto& request) {
+        const bool is_slow = connections_[endpoint].link.may_be_slow(
+            knows_clock ? 0 : demand_of(request).bytes - kWaitingRequestBytes);
+        if (knows_clock && !is_slow) return;
+        if constexpr (requires { request.fallback_until; }) {
+          request.fallback_until = request.until + (is_slow ? kSlowTransferMax : Duration());
+          request.fallback_clock = knows_clock ? request.clock : 0;
+        }
+        if (is_slow) request.clock = 0;
+      },
+      *message);
+}
+
 void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   CoordinatorLink& link = connections_[to.endpoint].link;
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
-  // A coordinator would refuse a request that was long on its way. Once its clock is known, a
-  // large write keeps its deadline until the link has proven to be slow.
-  std::visit(
-      [&](auto& request) {
-        const size_t bytes =
-            router_.knows_clock(to.endpoint) ? 0 : demand_of(request).bytes - kWaitingRequestBytes;
-        if (link.may_be_slow(bytes)) request.clock = 0;
-      },
-      to.message);
+  adapt_deadline(to.endpoint, &to.message);
   if (const auto* put = std::get_if<msg::ClientPut>(&to.message)) {
     Request& request = requests_.at(number);
     request.last_endpoint = to.endpoint;
@@ -311,8 +324,14 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   hold(requests_.at(number), std::move(to));
 }
 
-void Client::gather(uint64_t number, size_t endpoint, const ClientMessage& message) {
+void Client::gather(uint64_t number, size_t endpoint, ClientMessage& message) {
   Connection& connection = connections_[endpoint];
+  // The coordinator has seen the handshake end first, so this deadline errs on the early side.
+  if (auto* put = std::get_if<msg::ClientPut>(&message);
+      put != nullptr && put->fallback_until != Duration::zero() && put->fallback_clock == 0) {
+    put->fallback_until =
+        std::max(put->fallback_until - connection.link.opened_at().time_since_epoch(), Duration(1));
+  }
   if (connection.link.is_tcp()) {
     if (measure_at_ == Instant::max()) measure_at_ = clock_.now() + LinkMeter::kInterval;
     if (const auto probe = router_.clock_probe(endpoint, attended_at_)) {

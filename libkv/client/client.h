@@ -202,7 +202,8 @@ class Client {
   void release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply);
   void perform(uint64_t number, ClientActions&& actions);
   void send(uint64_t number, ClientActions::ToCoordinator&& to);
-  void gather(uint64_t number, size_t endpoint, const ClientMessage& message);
+  void adapt_deadline(size_t endpoint, ClientMessage* message) const;
+  void gather(uint64_t number, size_t endpoint, ClientMessage& message);
   void hold(Request& request, ClientActions::ToCoordinator&& to);
   void cannot_connect(uint64_t number, size_t endpoint, const Error& why);
   std::vector<uint64_t> held_at(size_t endpoint) const;

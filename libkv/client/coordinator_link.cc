@@ -109,6 +109,7 @@ Result<bool> CoordinatorLink::advance() {
   if (!*done && clock_.now() >= looked_up_at_ + kConnectTimeout) return failed(silence());
   is_open_ = *done;
   if (is_open_) {
+    opened_at_ = clock_.now();
     // The kernel's round trip includes no pause of either process, unlike the handshake's time.
     connect_time_ = kHandshakeRoundTrips * link_->measure(clock_.now()).round_trip;
     why_.reset();

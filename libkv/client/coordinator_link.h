@@ -41,6 +41,7 @@ class CoordinatorLink {
   /// Closes it, and makes it a new link to `endpoint`.
   void reset(Endpoint endpoint);
   bool is_open() const { return is_open_; }
+  Instant opened_at() const { return opened_at_; }
   bool is_connecting() const { return link_ && !is_open_; }
   /// Returns true if the coordinator has closed an open one: nothing that is written now would be
   /// received.
@@ -110,8 +111,9 @@ class CoordinatorLink {
   std::unique_ptr<ClientSocket> link_;
   Status written_;  ///< Of the last write to this connection.
   bool is_open_ = false;
-  bool is_slow_ = false;                  ///< By the last measurement.
-  Instant begun_{};                       ///< Connecting.
+  bool is_slow_ = false;  ///< By the last measurement.
+  Instant begun_{};       ///< Connecting.
+  Instant opened_at_{};
   Instant looked_up_at_{};                ///< The resolver may take as long as the requests wait.
   Instant pause_end_{};                   ///< After a failure to connect.
   Duration pause_{};                      ///< The last one; doubles.

@@ -389,6 +389,17 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
   return true;
 }
 
+/// Returns Duration::max() if there is none. The put loses it, because it may be handed on.
+Duration CoordinatorService::take_fallback_deadline(PeerId client, msg::ClientPut* put,
+                                                    Instant now) const {
+  const Duration until = std::exchange(put->fallback_until, {});
+  if (until <= Duration::zero()) return Duration::max();
+  if (put->fallback_clock != 0) return put->fallback_clock == clock_ ? until : Duration::max();
+  const std::optional<Duration> age = transport_.connection_age(client);
+  if (!age) return Duration::max();
+  return now.time_since_epoch() + std::min(until - *age, limits::request_timeout_max);
+}
+
 /// Refuses a request that has lain in the socket, or been on its way, for most of its time. It
 /// would hardly finish, and the requests behind it would be late, too.
 template <typename Request>
@@ -397,12 +408,17 @@ bool CoordinatorService::is_in_time(PeerId client, Request* request, Instant now
     request->put;
   };
   if (KV_PLANTED(begin_late_puts)) return true;
-  Duration until = request->until;
-  if (request->clock != clock_) {
-    const std::optional<Instant> since = pause_backlog_.since(now);
-    if (!kMayWrite || !since || KV_PLANTED(trust_backlog_after_pause)) return true;
+  Duration until = Duration::max();
+  if constexpr (requires { request->fallback_until; })
+    until = take_fallback_deadline(client, request, now);
+  if (request->clock == clock_) {
+    until = request->until;
+  } else {
     request->time_left = std::min(request->time_left, limits::request_timeout_max);
-    until = since->time_since_epoch() + request->time_left;
+    const std::optional<Instant> since = pause_backlog_.since(now);
+    if (kMayWrite && since && !KV_PLANTED(trust_backlog_after_pause))
+      until = std::min(until, since->time_since_epoch() + request->time_left);
+    if (until == Duration::max()) return true;
   }
   if (until <= now.time_since_epoch() + request->time_left / 4) {
     refuse<ReplyFor<Request>>(client, request->id, Answer::late, "its time was over");

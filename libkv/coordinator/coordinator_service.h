@@ -157,6 +157,7 @@ class CoordinatorService final : public LoopHandler {
   void start(PeerId client, msg::ClientTxn& request, const Keyspace& keyspace, Instant now);
   void start(PeerId client, msg::ClientScan& request, const Keyspace& keyspace, Instant now);
   void begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now);
+  Duration take_fallback_deadline(PeerId client, msg::ClientPut* put, Instant now) const;
   template <typename Request>
   bool is_in_time(PeerId client, Request* request, Instant now);
   void pause_transactions(const msg::PauseTransactions& request, Instant now, bool is_passed_on);

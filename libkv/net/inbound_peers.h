@@ -36,10 +36,11 @@ class InboundPeers {
     PeerId id = PeerId::none;
     std::string routing_id;
     int connection = -1;
-    ZmtpEnvelope envelope;  ///< Of its last message; it wants the same back.
-    ByteCount unsent;       ///< Made by the first large frame sent to it.
-    std::string key = {};   ///< Public, of a client; empty: a member's, or not encrypted.
-    uint64_t ticket = 0;    ///< With `connection`, its ConnectionName.
+    ZmtpEnvelope envelope;      ///< Of its last message; it wants the same back.
+    ByteCount unsent;           ///< Made by the first large frame sent to it.
+    std::string key = {};       ///< Public, of a client; empty: a member's, or not encrypted.
+    uint64_t ticket = 0;        ///< With `connection`, its ConnectionName.
+    Duration handshake_time{};  ///< See ZmqDoor.
   };
 
   /// REQUIRES: peers_max > 0.

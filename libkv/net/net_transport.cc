@@ -75,6 +75,10 @@ std::string NetTransport::key_of(PeerId peer) const {
   return is_local(static_cast<uint64_t>(peer)) ? std::string() : zmq_.key_of(peer);
 }
 
+std::optional<Duration> NetTransport::connection_age(PeerId peer) const {
+  return is_local(static_cast<uint64_t>(peer)) ? std::nullopt : zmq_.connection_age(peer);
+}
+
 void NetTransport::mark_ready(uint64_t token) {
   if (is_local(token))
     local_.mark_ready(token);

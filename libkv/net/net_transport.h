@@ -55,6 +55,7 @@ class NetTransport final : public Transport {
   bool refuses_key(PeerId peer) const override;
   bool is_dead(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
+  std::optional<Duration> connection_age(PeerId peer) const override;
   void dismiss(PeerId peer) override { of(peer).dismiss(peer); }
   uint64_t frames_dropped() const override {
     return counters().dropped_full + counters().dropped_oversize;

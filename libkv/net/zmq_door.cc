@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <cstring>
 #include <string_view>
 #include <utility>
 
@@ -140,7 +141,8 @@ void ZmqDoor::answer_questions() {
       const std::string& address = request[kAddress];
       // The address may end in the name of an interface.
       const uint64_t ticket = connections_.let_in(address.substr(0, address.find('%')));
-      user.insert(0, std::to_string(ticket) + " ");
+      const Duration now = std::chrono::steady_clock::now().time_since_epoch();
+      user.insert(0, std::to_string(ticket) + "@" + std::to_string(now.count()) + " ");
     }
     const std::string id = request.size() > 1 ? request[1] : "";
     const std::array<std::string, 6> answer = {"1.0", id,   user.empty() ? "400" : "200",
@@ -150,12 +152,18 @@ void ZmqDoor::answer_questions() {
   }
 }
 
-// The user id of a message is `TICKET NAME`. These two do not use message_t's get() and gets(),
-// which throw where libzmq has no value.
+// The user id of a message is `TICKET@TIME NAME`. These functions do not use message_t's get() and
+// gets(), which throw where libzmq has no value.
 ConnectionName ZmqDoor::connection_of(zmq::message_t& message) {
   const char* const user = zmq_msg_gets(message.handle(), "User-Id");
   return {zmq_msg_get(message.handle(), ZMQ_SRCFD),
           user != nullptr ? std::strtoull(user, nullptr, 10) : 0};
+}
+
+Duration ZmqDoor::handshake_time_of(zmq::message_t& message) {
+  const char* const user = zmq_msg_gets(message.handle(), "User-Id");
+  const char* const at = user != nullptr ? std::strchr(user, '@') : nullptr;
+  return Duration(at != nullptr ? std::strtoll(at + 1, nullptr, 10) : 0);
 }
 
 std::string ZmqDoor::key_of(zmq::message_t& message) {

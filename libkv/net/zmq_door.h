@@ -54,6 +54,8 @@ class ZmqDoor {
   static ConnectionName connection_of(zmq::message_t& message);
   /// The key by which the message's connection was let in; empty for a member.
   static std::string key_of(zmq::message_t& message);
+  /// Returns the time of the steady clock at which that happened.
+  static Duration handshake_time_of(zmq::message_t& message);
 
   /// When to look at what the connections have received.
   Instant next_wake() const { return next_look_; }

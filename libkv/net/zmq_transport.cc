@@ -93,6 +93,12 @@ std::string ZmqTransport::key_of(PeerId peer) const {
   return known != nullptr ? known->key : "";
 }
 
+std::optional<Duration> ZmqTransport::connection_age(PeerId peer) const {
+  const InboundPeers::Peer* known = is_inbound(peer) ? inbound_.known(peer) : nullptr;
+  if (known == nullptr) return std::nullopt;
+  return std::chrono::steady_clock::now().time_since_epoch() - known->handshake_time;
+}
+
 // --- Connecting ---------------------------------------------------------------------------------
 
 ZmqDealer* ZmqTransport::dealer_of(PeerId peer) const {
@@ -384,7 +390,12 @@ PeerId ZmqTransport::sender_of(Arrival& arrival) {
   const PeerId from = inbound_.heard(arrival.routing_id, arrival.connection.descriptor,
                                      std::move(arrival.envelope));
   InboundPeers::Peer& peer = *inbound_.find(from);
+  // libzmq never gives one of its own routing ids to another connection.
+  if (peer.ticket != 0 && peer.ticket == arrival.connection.ticket &&
+      !InboundPeers::is_chosen(arrival.routing_id))
+    return from;
   peer.key = ZmqDoor::key_of(arrival.body);
+  peer.handshake_time = ZmqDoor::handshake_time_of(arrival.body);
   peer.ticket = arrival.connection.ticket;
   return from;
 }

@@ -72,6 +72,7 @@ class ZmqTransport final : public Transport {
   bool is_away(PeerId peer) const override;
   bool refuses_key(PeerId peer) const override;
   std::string key_of(PeerId peer) const override;
+  std::optional<Duration> connection_age(PeerId peer) const override;
   uint64_t connections_dismissed() const override { return door_.refused(); }
   bool is_named_elsewhere() const override { return is_named_elsewhere_; }
   void admit(Admission admission) { door_.admit(std::move(admission)); }

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "libkv/base/result.h"
@@ -58,6 +59,8 @@ class Transport {
   /// The public key by which a client has come, who may do what the cluster map says. Empty: a
   /// member, or somebody whom this host's own rules let in.
   virtual std::string key_of(PeerId) const { return {}; }
+  /// Returns the time since the handshake of a peer that has connected here over TCP.
+  virtual std::optional<Duration> connection_age(PeerId /*peer*/) const { return std::nullopt; }
   /// Closes the connection of a peer that has connected here, and drops what is queued for it.
   virtual void dismiss(PeerId) {}
   /// Counts the frames that send() has dropped for a full queue, or for their size.

@@ -267,6 +267,20 @@ http_status() {
   kill -KILL "${helpers[-1]}"
 }
 
+@test "the first put of a connection is refused if a proxy has held it beyond its deadline" {
+  unshare --time true || skip 'there are no time namespaces'
+  start_hosts 3 --partitions 8
+  mkfifo release
+  in_background python3 "$BATS_TEST_DIRNAME/holding_proxy.py" "$(endpoint_of 1 coordinator)" release >proxy
+  await 20 test -s proxy
+  run -4 unshare --time --monotonic 86400 --fork "${as_client[@]}" KV_ENDPOINT="$(<proxy)" \
+    kv-put --timeout 2s key "$(printf '%1000s' old)"
+  kv-put key new
+  echo >release
+  await 20 grep -q answered proxy
+  assert_equal "$(kv-get key)" new
+}
+
 @test "the first put of a connection is not left to TCP once it has been retried elsewhere" {
   start_hosts 3 --partitions 8
   first=$(endpoint_of 1 coordinator)

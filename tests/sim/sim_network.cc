@@ -116,6 +116,16 @@ size_t SimProcess::unsent_bytes(PeerId peer) const {
   return bytes != bytes_in_flight_.end() ? bytes->second : 0;
 }
 
+void SimProcess::note_handshake(Instant at) {
+  network_.handshakes_[id_] = at;
+}
+
+std::optional<Duration> SimProcess::connection_age(PeerId peer) const {
+  const auto found = network_.handshakes_.find(process_of_peer(peer).value_or(0));
+  if (found == network_.handshakes_.end()) return std::nullopt;
+  return network_.scheduler().now() - found->second;
+}
+
 std::optional<uint64_t> SimProcess::process_of_peer(PeerId peer) const {
   const auto outgoing = outgoing_.find(static_cast<uint64_t>(peer));
   if (outgoing != outgoing_.end()) {

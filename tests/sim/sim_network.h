@@ -71,6 +71,9 @@ class SimProcess final : public Transport {
   LinkState measure(PeerId peer, Instant now) override;
   bool is_away(PeerId peer) const override;
   bool is_dead(PeerId peer) const override { return is_away(peer); }
+  /// Knows only the peers that have called note_handshake().
+  std::optional<Duration> connection_age(PeerId peer) const override;
+  void note_handshake(Instant at);
 
   SimHost host() const { return host_; }
   /// No other process has had this number.
@@ -186,6 +189,7 @@ class SimNetwork {
   std::map<uint64_t, SimProcess*> processes_;
   std::map<uint64_t, SimHost> hosts_;  // Of the dead, too.
   std::map<Endpoint, uint64_t> listening_;
+  std::map<uint64_t, Instant> handshakes_;  ///< By the process that has connected.
   std::map<Endpoint, std::pair<SimHost, Endpoint>> misled_;
   uint64_t next_process_ = 1;
   std::function<void(SimHost, SimHost, const Frame&)> observer_, arrival_observer_;

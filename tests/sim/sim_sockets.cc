@@ -32,7 +32,7 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
   Result<bool> advance() override {
     if (has_ended()) return closed();
     if (can_step()) {
-      ++steps_;
+      if (++steps_ == kHandshakeSteps) process_.note_handshake(step_at_ - round_trip() / 2);
       step_at_ = now() + round_trip();
     }
     return is_open();

@@ -98,9 +98,13 @@ struct ClientPut {
   bool has_all_rounds = false;  ///< No other round has made the change, or will.
   Duration queued{};            ///< It has waited this long for its client's window.
   Duration timeout{};           ///< In a retry: the client's time for all tries together.
+  /// Unless zero, this is the deadline for a coordinator that cannot use `until`. It is on the
+  /// clock `fallback_clock`. If that is 0, it counts from the handshake of the TCP connection.
+  Duration fallback_until{};
+  uint64_t fallback_clock = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
-            ae)
-  static constexpr size_t kLaterFields = 16;
+            ae, af, ag)
+  static constexpr size_t kLaterFields = 18;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 
