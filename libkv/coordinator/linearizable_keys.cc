@@ -182,8 +182,7 @@ LinearizableKeys::Next LinearizableKeys::begin_rounds(std::vector<RegisterMachin
   return Start<RegisterMachine>{
       number, PeerId::none,
       std::make_unique<RegisterMachine>(settings_, std::move(asked), std::move(plan),
-                                        number << kRequestIdBits, shared_.environment.entropy(),
-                                        std::move(lead))};
+                                        number << kRequestIdBits, seeds_.next(), std::move(lead))};
 }
 
 bool LinearizableKeys::hand_on(RegisterMachine& machine, Instant now) {

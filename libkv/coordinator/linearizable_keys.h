@@ -121,6 +121,7 @@ class LinearizableKeys {
 
   const RegisterSettings& settings_;
   const Shared shared_;
+  Random seeds_{shared_.environment.entropy()};
   RegisterDesk registers_;
   RegisterHandover handover_;
   size_t in_rounds_ = 0;  ///< Requests that this coordinator's machines serve.
