@@ -238,6 +238,7 @@ void Purges::keep_up(const MapPointer& before) {
     const Round here = states.rounds.of(partition);
     if (here >= row.round) continue;
     if (here < row.floor && states.refilling.is_adopted(partition)) {
+      states.outdated.insert(partition);  // Its refill must not end before its round is written.
       kept_up.push_back(partition);
     } else if (here < row.floor && row.slots.size() > 1 && !KV_PLANTED(keep_stale_copies)) {
       // A copy that is new here is being filled anyway.

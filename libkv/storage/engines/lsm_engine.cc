@@ -108,8 +108,13 @@ Status LsmEngine::start(Sequence flushed) {
         counted_.sync_nanoseconds += static_cast<uint64_t>((now - sync_began_).count());
         counted_.sync_times.add(now - sync_began_);
         end_wait(log_wait_, now);
-        durable_->store(log_.durable_sequence());
-        if (log_.durable_sequence() > recovered) release_held_flush();
+        const bool is_first_write = durable_->exchange(log_.durable_sequence()) <= recovered &&
+                                    log_.durable_sequence() > recovered;
+        if (!is_first_write || report_.corruption.empty() || closed_) return;
+        // The caller has recorded the damage. Each start would report it until that is flushed.
+        flushes_active_soon_ |= !view_->active->empty();
+        flush_at_.reset();
+        start_work();
       });
   log_.release(flushed);
   KV_TRY(log_.prepare());
@@ -215,7 +220,7 @@ void LsmEngine::rotate_memtable() {
   auto next = std::make_shared<ReadView>(*view_);
   next->waiting.insert(next->waiting.begin(), next->active);
   next->active = std::make_shared<Memtable>(blocks_);
-  drop_frees_tables_ = false;
+  flushes_active_soon_ = false;
   if (!KV_PLANTED(record_across_flush)) log_.end_record();
   if (KV_PLANTED(release_log_early)) log_.release(log_.last_sequence());
   view_ = std::move(next);
@@ -225,7 +230,7 @@ void LsmEngine::rotate_memtable() {
 
 void LsmEngine::start_flush() {
   if (flush_running_ || flush_at_ || ingestions_.blocks_flushes()) return;
-  if (view_->waiting.empty() && drop_frees_tables_) rotate_memtable();
+  if (view_->waiting.empty() && flushes_active_soon_) rotate_memtable();
   if (view_->waiting.empty()) return;
   flush_running_ = true;
   auto flush = std::make_shared<Flush>(view_->waiting.back(), view_->version, table_directory_,
@@ -410,7 +415,7 @@ Result<Sequence> LsmEngine::drop_range(const KeyRange& range, Durability durabil
   auto next = std::make_shared<ReadView>(*view_);
   next->drops = RangeDrops::with(view_->drops, drop);
   view_ = std::move(next);
-  drop_frees_tables_ = drop_frees_tables_ || frees_tables(*view_->version, drop);
+  flushes_active_soon_ = flushes_active_soon_ || frees_tables(*view_->version, drop);
   start_work();
   return drop.sequence;
 }
@@ -530,7 +535,7 @@ EngineStats LsmEngine::stats() const {
 }
 
 void LsmEngine::report_pending_work(EngineStats& stats) const {
-  stats.flush_pending = flush_running_ || !view_->waiting.empty() || drop_frees_tables_;
+  stats.flush_pending = flush_running_ || !view_->waiting.empty() || flushes_active_soon_;
   stats.compaction_pending =
       compactor_.is_running() || compactor_.is_paused() || reclaimer_.is_pending();
   stats.removal_pending = remover_.is_pending();

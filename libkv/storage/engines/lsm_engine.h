@@ -179,7 +179,7 @@ class LsmEngine final : public Engine {
   Sequence whole_from_ = 0;
   Instant sync_began_{};
   bool closed_ = false;
-  bool drop_frees_tables_ = false;  // Once it is flushed: one in the active memtable.
+  bool flushes_active_soon_ = false;  // That frees dropped tables, or ends a report of damage.
   bool flush_running_ = false;
   bool flush_lacks_room_ = false;   // The last flush found the disk full.
   bool flush_helps_merge_ = false;  // A merge that lacks room waits for what it may remove.

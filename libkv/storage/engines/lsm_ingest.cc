@@ -17,7 +17,7 @@ Result<std::shared_ptr<TableIngest>> LsmEngine::begin_ingest(const KeyRange& ran
     });
   };
   if (has_drop(view_->active)) {
-    drop_frees_tables_ = true;
+    flushes_active_soon_ = true;
     start_work();
   }
   if (has_drop(view_->active) || has_drop(view_->version) ||

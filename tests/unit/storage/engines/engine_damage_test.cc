@@ -308,11 +308,16 @@ TEST_F(ADamagedLogTest, KeepsNoFlushForLong) {
   EXPECT_GT(flushes(), 0u);
 }
 
-TEST_F(ADamagedLogTest, IsStillReportedIfOnlyEarlierWritesWereFlushed) {
+TEST_F(ADamagedLogTest, IsReportedUntilALaterWriteIsFlushed) {
   pass(limits::flush_after_damage);
   ASSERT_GT(flushes(), 0U);
   world_.end();
   open_damaged();
+  put("damage", "recorded");
+  world_.run_until_idle();
+  world_.end();
+  ASSERT_TRUE(world_.open());
+  EXPECT_TRUE(world_.engine->recovery().corruption.empty());
 }
 
 TEST_F(ADamagedLogTest, KeepsNoWriterWaiting) {
