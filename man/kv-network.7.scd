@@ -44,8 +44,8 @@ keeps its coordinator, unless that is slow or fails.
 
 *Heavy load.* A client spreads its requests if at least 128 are in flight, where each 2 KiB of a value counts as a further request. It also
 does so if its coordinator is short of processor time or overloaded. Gets then take turns among the replicas, and writes go to the
-first one. If a coordinator that is short of processor time still has earlier requests, a gateway or C++ client waits for up to
-20 ms to fill the next frame.
+first one. If a coordinator is short of processor time, a gateway or C++ client with at least 8 requests in flight waits to fill
+each frame. It waits for two fifths of its mean latency, and at most 10 ms.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
 to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still
@@ -112,7 +112,8 @@ commands a timeout of at least twelve round trips.
 # SLOW LINKS
 
 Timeouts apply only to silent peers. While a connection is transferring a long message, nothing that waits for it times out or is
-resent. This holds for clients' requests, repair, hints, moves and changes of the cluster map.
+resent. This holds for clients' requests, repair, hints, moves and changes of the cluster map. Only a put that travels for
+more than 50 seconds and a quarter of its timeout is refused as too old, and sent again with more time. A longer *--timeout* avoids that.
 
 A command can therefore take longer than its *--timeout*. It fails a few seconds after the transfer has stopped, and waits at most
 an hour for one request. Use *timeout*(1) for a hard limit.

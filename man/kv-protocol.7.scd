@@ -149,7 +149,7 @@ every member that is not dead has reported it.
 	client on another host can use the clock that *Routes* reports.
 
 	If _until_ does not apply, a put's _fallback\_until_ does, unless it is 0. Its clock is _fallback\_clock_. If that is 0, it counts from
-	the end of the TCP connection's handshake, so a client can set it before it knows the coordinator's clock.
+	the end of the ZMTP handshake, so a client can set it before it knows the coordinator's clock. That form applies only over TCP.
 
 	If the coordinator was paused for over 200 ms, a put or transaction whose _until_ does not apply counts as sent when the pause began.
 	It may then be answered with _late_, and can be retried. That lasts for a quarter of the pause, and for at most half a second

@@ -24,6 +24,8 @@ constexpr size_t kFramesInFlight = 4;
 /// After so long without a turn, a request first checks all connections. No coordinator restarts
 /// faster, and a busy client saves the system calls.
 constexpr Duration kAbsenceMin = 10ms;
+constexpr Duration kCountedLatencyMax = 25ms;
+constexpr int kLatenciesInMean = 64;
 
 /// A host name may stand for several members, so it gets a twin (router.h).
 std::vector<Endpoint> with_twins(const std::vector<Endpoint>& listed) {
@@ -164,6 +166,8 @@ void Client::Held::postpone(Duration time) {
   auto* put = std::get_if<msg::ClientPut>(&message);
   // The retry of a put that may be stored must not leave later than its own time allows.
   if (put == nullptr || !put->in_doubt) since += time;
+  if (put != nullptr && !put->in_doubt && put->fallback_until != Duration::zero())
+    put->fallback_until += time;
   if (until != Instant::max()) until += time;
   if (put != nullptr) put->begun_ago += time;
 }
@@ -221,6 +225,8 @@ void Client::launch(ClientMessage&& message, std::function<void(ClientReply)>&& 
   request.done = std::move(done);
   request.begun = now;
   request.ticket = ticket;
+  request.is_watch = !ticket;
+  watches_ += request.is_watch ? 1 : 0;
   request.bytes = ticket ? ticket->demand.bytes : 0;
   request_bytes_ += request.bytes;
   request.traced_key = std::move(traced_key);
@@ -241,6 +247,7 @@ void Client::send_early(size_t endpoint) {
   // Failures are left to flush(), as start() calls nobody back.
   if (connections_[endpoint].link.is_hung_up() || !connections_[endpoint].link.may_write()) return;
   connections_[endpoint].gathered.clear();
+  connections_[endpoint].send_by.reset();
   connections_[endpoint].link.write_ahead();
 }
 
@@ -258,6 +265,12 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
     withdraw_tries_without_deadline(*request, *actions.reply);
     const auto done = std::move(request->done);
     if (request->ticket) release(*request->ticket, *actions.reply);
+    if (request->is_watch) {
+      --watches_;
+    } else {
+      const Duration latency = std::clamp(attended_at_ - request->begun, {}, kCountedLatencyMax);
+      mean_latency_ += (latency - mean_latency_) / kLatenciesInMean;
+    }
     request_bytes_ -= request->bytes;
     requests_.remove(number);
     done(std::move(*actions.reply));
@@ -316,7 +329,7 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
       request.tries_without_deadline.push_back({to.endpoint, requests_.next_number()});
     // Such a try must not be left in a delayed frame when its request ends.
     if (put->try_number > 0 || !request.tries_without_deadline.empty())
-      connections_[to.endpoint].written_at = {};
+      connections_[to.endpoint].send_by = Instant();
   }
   if (link.is_open() && !link.is_stalled()) return gather(number, to.endpoint, to.message);
   if (!link.is_hopeful() && is_another_hopeful(to.endpoint))
@@ -329,8 +342,8 @@ void Client::gather(uint64_t number, size_t endpoint, ClientMessage& message) {
   // The coordinator has seen the handshake end first, so this deadline errs on the early side.
   if (auto* put = std::get_if<msg::ClientPut>(&message);
       put != nullptr && put->fallback_until != Duration::zero() && put->fallback_clock == 0) {
-    put->fallback_until =
-        std::max(put->fallback_until - connection.link.opened_at().time_since_epoch(), Duration(1));
+    put->fallback_until = std::max(
+        put->fallback_until - connection.link.opened_at().time_since_epoch(), Duration(1us));
   }
   if (connection.link.is_tcp()) {
     if (measure_at_ == Instant::max()) measure_at_ = clock_.now() + LinkMeter::kInterval;
@@ -451,23 +464,21 @@ void Client::fail_unsent(size_t endpoint) {
 }
 
 /// At a saturated coordinator, further requests would only wait, and each small frame would cause
-/// small frames to the replicas. So they wait here for others, much as in Nagle's algorithm.
+/// small frames to the replicas. So a busy client waits for others, for a part of its usual
+/// latency.
 bool Client::delays_frame(size_t endpoint) {
-  constexpr Duration kDelayMax = 20ms;
-  constexpr size_t kSmallFrameBytes = 16U << 10;
-  const Connection& connection = connections_[endpoint];
+  Connection& connection = connections_[endpoint];
   const CoordinatorLink& link = connection.link;
   // A caller that may block between turns would delay the frame for all that time.
   if (connection.gathered.empty() || options_.pauses_timeouts_between_turns) return false;
-  // Watches are no work for the coordinator, and request_bytes_ leaves them out.
-  const size_t requests = std::min(connection.unanswered, request_bytes_ / kWaitingRequestBytes);
-  if (requests <= 3 * connection.gathered.size()) return false;
+  if (requests_.size() - watches_ < thresholds.client_batch_requests) return false;
   const Instant now = clock_.now();
-  const Instant due = connection.written_at + kDelayMax;
-  if (now >= due || !router_.is_saturated(endpoint, now) || connection.ended_in_absence ||
-      link.is_slow() || has_backlog(link) || link.unsent_bytes() > kSmallFrameBytes)
+  if (!connection.send_by) connection.send_by = now + mean_latency_ * 2 / 5;
+  if (now >= *connection.send_by || !router_.is_saturated(endpoint, now) ||
+      connection.ended_in_absence || link.is_slow() || has_backlog(link) ||
+      link.unsent_bytes() > thresholds.frame_bytes / 16)
     return false;
-  flush_at_ = std::min(flush_at_, due);
+  flush_at_ = std::min(flush_at_, *connection.send_by);
   return true;
 }
 
@@ -477,7 +488,7 @@ void Client::flush_connections(bool may_delay) {
     const bool is_idle = connections_[i].unanswered == 0 && !connections_[i].ended_in_absence &&
                          connections_[i].link.may_write();
     if (is_idle || (may_delay && delays_frame(i))) continue;
-    if (!connections_[i].gathered.empty()) connections_[i].written_at = attended_at_;
+    connections_[i].send_by.reset();
     // A write that fails would close the connection, with replies that have not been read.
     const bool may_have_ended =
         !connections_[i].gathered.empty() || connections_[i].ended_in_absence;
@@ -599,10 +610,12 @@ void Client::turn_after_poll(std::span<const pollfd> polled) {
   note_return_to_caller();
 }
 
-/// Before a timer runs, all connections are read: this process may have been paused since the poll.
+/// Before a timeout runs, all connections are read: this process may have been paused since the
+/// poll.
 void Client::receive(std::span<const pollfd> polled) {
   attended_at_ = clock_.now();
-  const bool reads_all = attended_at_ >= next_wake();
+  const bool reads_all =
+      attended_at_ >= std::min({next_wake_, router_.next_wake(), admission_.next_wake()});
   for (size_t i = 0; i < connections_.size(); ++i) {
     const CoordinatorLink& link = connections_[i].link;
     const std::optional<pollfd> awaited = link.awaited();
@@ -740,7 +753,7 @@ void Client::tick_router(Instant now) {
   for (const auto& [endpoint, probe] : actions.probes) {
     if (connections_[endpoint].link.is_stalled()) continue;
     connections_[endpoint].link.gather(probe);
-    connections_[endpoint].written_at = {};
+    connections_[endpoint].send_by = Instant();
     ++connections_[endpoint].unanswered;
   }
   for (const size_t endpoint : actions.connect) reach(endpoint);

@@ -11,8 +11,8 @@
 // held until it speaks, and goes to another if it is silent for a moment (coordinator_link.h).
 // router.h says which coordinator a request goes to.
 //
-// A turn may keep a small frame back for up to 20 ms if its coordinator is short of processor time,
-// and still works on earlier requests.
+// A turn may keep a small frame back for up to 10 ms if its coordinator is short of processor time,
+// and the client has a batch of requests in flight.
 //
 // The client need not be driven while it has no requests. A connection that has ended meanwhile is
 // no failure of its coordinator: the next request finds that out before it is routed.
@@ -171,6 +171,7 @@ class Client {
     std::unique_ptr<ClientReply> reply;  ///< Over as soon as it was started: told by the next turn.
     std::optional<AdmissionQueue::Ticket> ticket;
     size_t bytes = 0;
+    bool is_watch = false;
     size_t last_endpoint = 0;  ///< Only set for puts, like the next field.
     InlineVector<SentTry, 1> tries_without_deadline;
   };
@@ -184,7 +185,7 @@ class Client {
     std::vector<uint64_t> gathered = {};  ///< The requests that were not written yet.
     size_t unanswered = 0;                ///< Requests and probes, written or not.
     uint64_t highest_answered = 0;        ///< The highest number of a request that has a reply.
-    Instant written_at{};                 ///< Of its last frame. Zero ends a delay.
+    std::optional<Instant> send_by = {};  ///< The next frame is not delayed beyond this.
     bool lacks_map = false;               ///< Its last reply was no_map.
     /// It has ended while the caller had control, and still holds replies that must be read.
     bool ended_in_absence = false;
@@ -259,6 +260,8 @@ class Client {
   Instant attended_at_{};  ///< When the connections were last read or checked.
   /// A connection has ended, but stays until the replies that it may hold have been read.
   bool has_ended_connection_ = false;
+  size_t watches_ = 0;  ///< They are among requests_, but no work for a coordinator.
+  Duration mean_latency_{};
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant flush_at_ = Instant::max();    ///< Set while a frame is delayed.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.

@@ -116,14 +116,14 @@ void LoadSpread::on_get_done(size_t member, size_t bytes, Duration latency, Inst
   note_load(shared_->in_flight, bytes, now);
   if (now < shared_->spreads_until)
     count(member, static_cast<uint32_t>(std::min<size_t>(bytes / kBytesPerRequest, kStepRequests)));
-  if (bytes <= SlowMembers::kTimedBytesMax)
+  if (bytes <= SlowMembers::timed_bytes_max())
     shared_->slow_reads.on_answer(members_[member].number, latency, now);
 }
 
 void LoadSpread::on_put_done(size_t member, size_t bytes, Duration latency, Instant now) {
   note_load(shared_->in_flight, bytes, now);
   if (shared_->contention > 0) --shared_->contention;
-  if (bytes <= SlowMembers::kTimedBytesMax)
+  if (bytes <= SlowMembers::timed_bytes_max())
     shared_->slow_writes.on_answer(members_[member].number, latency, now);
 }
 

@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 
+#include "libkv/base/thresholds.h"
 #include "libkv/base/time.h"
 
 namespace kv {
@@ -23,7 +24,7 @@ namespace kv {
 class SlowMembers {
  public:
   /// The latency of a larger value says little about the member.
-  static constexpr size_t kTimedBytesMax = 16U << 10;
+  static size_t timed_bytes_max() { return thresholds.frame_bytes / 16; }
 
   /// The member `nearest` is reached without a network, so the others are not compared with it.
   explicit SlowMembers(uint16_t nearest = 0) : nearest_(nearest) {}

@@ -273,7 +273,7 @@ http_status() {
   mkfifo release
   in_background python3 "$BATS_TEST_DIRNAME/holding_proxy.py" "$(endpoint_of 1 coordinator)" release >proxy
   await 20 test -s proxy
-  run -4 unshare --time --monotonic 86400 --fork "${as_client[@]}" KV_ENDPOINT="$(<proxy)" \
+  assert_exit 4 unshare --time --monotonic 86400 --fork "${as_client[@]}" KV_ENDPOINT="$(<proxy)" \
     kv-put --timeout 2s key "$(printf '%1000s' old)"
   kv-put key new
   echo >release

@@ -127,7 +127,7 @@ void Routing::on_read_done(MemberNumber member, const msg::ReadDone& done, Insta
   const auto found = opinions_.find(member);
   if (found == opinions_.end() || found->second.timed_read != done.id) return;
   found->second.timed_read = 0;
-  if (done.answer == Answer::ok && done.record.value_bytes() <= SlowMembers::kTimedBytesMax)
+  if (done.answer == Answer::ok && done.record.value_bytes() <= SlowMembers::timed_bytes_max())
     slow_.on_answer(member, now - found->second.timed_read_sent, now);
 }
 

@@ -543,15 +543,13 @@ TEST_F(AbsentCallerTest, AfterOneReplyAPutHasADeadlineOnItsCoordinatorsClock) {
   }
 }
 
-TEST_F(AbsentCallerTest, OnlyASaturatedCoordinatorWithWorkGetsSmallFramesLater) {
+TEST_F(AbsentCallerTest, OnlyABusyClientDelaysFramesAndOnlyForASaturatedCoordinator) {
   home.clock_name = 9;
   for (const bool is_saturated : {false, true}) {
     home.is_saturated = is_saturated;
     home.holds_replies = false;
-    home.puts.clear();
     start({home.endpoint()}, /*pauses_timeouts=*/false);
     run_for(5500ms);
-    home.holds_replies = true;
     const auto put = [this](int count) {
       msg::ClientPut request;
       request.time_left = 5s;
@@ -559,13 +557,21 @@ TEST_F(AbsentCallerTest, OnlyASaturatedCoordinatorWithWorkGetsSmallFramesLater) 
       run_for(1ms);
       return home.puts.size();
     };
-    EXPECT_EQ(put(6), 6U);
-    EXPECT_EQ(put(2), is_saturated ? 6U : 8U);
-    EXPECT_EQ(put(1), 9U);
-    EXPECT_EQ(put(1), is_saturated ? 9U : 10U);
-    EXPECT_EQ(client->next_wake() <= clock.time + 20ms, is_saturated);
-    run_for(20ms);
-    EXPECT_EQ(home.puts.size(), 10U);
+    for (int round = 0; round < 10; ++round) {
+      home.holds_replies = true;
+      put(6);
+      run_for(25ms);
+      home.holds_replies = false;
+      run_for(1ms);
+    }
+    home.puts.clear();
+    home.holds_replies = true;
+    EXPECT_EQ(put(7), 7U);
+    EXPECT_EQ(put(1), is_saturated ? 7U : 8U);
+    EXPECT_EQ(put(1), is_saturated ? 7U : 9U);
+    EXPECT_TRUE(!is_saturated || client->next_wake() <= clock.time + 10ms);
+    run_for(10ms);
+    EXPECT_EQ(home.puts.size(), 9U);
   }
 }
 
