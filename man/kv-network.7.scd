@@ -49,7 +49,8 @@ each frame. It waits for two fifths of its mean latency, and at most 10 ms.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
 to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still
-reach every replica, and an ap put still waits for its key's first replica, unless that times out.
+reach every replica, and an ap put still waits for its key's first replica, unless that times out. If at least two members,
+and half of those in use, are slow together, the cluster counts as overloaded, and none is avoided for five seconds.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means
 the coordinator's. If a request fails at up to three coordinators there, it tries the listed ones. If another data centre then

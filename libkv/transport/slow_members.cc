@@ -22,6 +22,8 @@ constexpr Duration kRequestGapMax = 1s;
 /// Requests that were not used for this time may be sent together.
 constexpr Duration kBurstTime = 10ms;
 constexpr Duration kVerdictLife = 10s;
+/// No member is limited for this time after half of them were slow together.
+constexpr Duration kOverloadPause = 5s;
 
 }  // namespace
 
@@ -94,6 +96,13 @@ void SlowMembers::compare(Instant now) {
                 [now](const auto& each) { return now - each.second.judged_at >= kVerdictLife; });
   began_ = now;
   sent_ = answers_ = 0;
+  // In an overloaded cluster, the requests that leave one member make the next one slow.
+  const auto slow = static_cast<size_t>(
+      std::ranges::count_if(members_, [&](const auto& each) { return is_slow(each.first, now); }));
+  if (slow < 2 || 2 * slow < members_.size()) return;
+  members_.clear();
+  has_limits_ = false;
+  began_ = now + kOverloadPause;
 }
 
 }  // namespace kv

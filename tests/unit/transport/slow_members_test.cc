@@ -66,6 +66,19 @@ TEST(SlowMembers, AVerdictExpiresWithoutFurtherAnswers) {
   EXPECT_FALSE(sender.members.is_slow(1, sender.now + 10s));
 }
 
+TEST(SlowMembers, NoneIsLimitedOnceHalfOfThemAreSlow) {
+  for (const int count : {4, 5}) {
+    SlowMembers members;
+    Instant now{1h};
+    for (; now < Instant(1h + 3s); now += 1ms) {
+      const auto member = static_cast<uint16_t>(1 + now.time_since_epoch() / 1ms % count);
+      members.on_sent(member, now);
+      members.on_answer(member, member <= 2 ? 50ms : 1ms, now);
+    }
+    EXPECT_EQ(members.is_at_limit(1, now), count == 5);
+  }
+}
+
 TEST(SlowMembers, OthersNeedNotBeAsFastAsTheNearestMember) {
   SlowMembers members(1);
   for (Instant now; now < Instant(2s); now += 1ms) {
