@@ -297,7 +297,9 @@ bool Purges::may_drop_at_once(const PartitionKey& partition) const {
 void Purges::on(Asker asker, const msg::DropCopy& request, Instant) {
   std::vector<PartitionKey> stale;
   for (const PartitionKey& partition : core_.partitions.outdated)
-    if (std::ranges::binary_search(request.partitions, partition)) stale.push_back(partition);
+    if (std::ranges::binary_search(request.partitions, partition) &&
+        !core_.partitions.refilling.is_adopted(partition))
+      stale.push_back(partition);
   catch_up(drop_stale(stale));
   core_.answers.answer(asker, answer_to(request, Answer::ok, core_.epoch()));
 }

@@ -502,6 +502,16 @@ TEST_F(PurgesTest, AnOutdatedCopyServesAgainOnceItsLossIsAccepted) {
   EXPECT_EQ(values(read("k").record), std::vector<std::string>{"v"});
 }
 
+TEST_F(PurgesTest, AnAdoptedCopyIsKeptWhileItsRoundCannotBeWritten) {
+  start_outdated();
+  engine->refuse_with = ErrorKind::busy;
+  replica->accept_loss({partition("k")});
+  engine->refuse_with.reset();
+  drop_copy("k");
+  pass(100ms);
+  EXPECT_EQ(values(read("k").record), std::vector<std::string>{"v"});
+}
+
 TEST_F(PurgesTest, AnOutdatedCopyIsNotAdoptedBesideAWholeOne) {
   start_outdated();
   replica->accept_loss({partition("k")}, {partition("k")});
