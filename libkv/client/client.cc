@@ -424,6 +424,7 @@ void Client::opened(size_t endpoint) {
       continue;
     }
     gather(number, endpoint, request.held->message);
+    connections_[endpoint].send_by = Instant();
     request.held.reset();
   }
 }
