@@ -204,7 +204,7 @@ has_keys() {
   for call in 'add n 1' 'transfer a b'; do
     kv-wait --ready
     # shellcheck disable=SC2086 # A call is several words.
-    fails_with unknown $call timeout=2000 "$(once 'kv-cluster pause 1 kv-coordinator')"
+    fails_with unknown $call timeout=2000 "$(once "flock '$BATS_TEST_TMPDIR' kv-cluster pause 1 kv-coordinator")"
     assert_equal "$(wc -l <runs)" 1
     kv-cluster resume 1 kv-coordinator
   done
