@@ -38,8 +38,11 @@ UNCOUNTED_CALLS = re.compile(
 HANDSHAKE_CALL = re.compile(r"cfn=crypto_box(_keypair|_beforenm|(_open)?(_easy)?)$")
 FRAME_FUNCTION = "kv::FrameBuilder::take("
 
-# A case has a name, the program that sends its requests, and that program's arguments. Writes come before the
-# reads of their keys. A client remembers batches for some seconds, so the single requests come first.
+# A case has a name, the program that sends its requests, and that program's arguments. Each read follows the
+# write of its keys. A client remembers batches for some seconds, so the single requests come first.
+#
+# Frames that reach a daemon at about the same time may share its next frames. So each batch stays within one key
+# group, and has one frame on each connection. Scattered batches check routing, and only the client's frames count.
 CASES = (
     ("put", "client", "put", "default", 1, 96),
     ("get", "client", "get", "default", 1, 96),
@@ -50,6 +53,8 @@ CASES = (
     ("get-batch", "client", "get", "bulk", BATCH, 24),
     ("cp-put-batch", "client", "put", "batches", BATCH, 24),
     ("cp-get-batch", "client", "get", "batches", BATCH, 24),
+    ("put-scatter", "client", "put", "scattered", BATCH, 8),
+    ("get-scatter", "client", "get", "scattered", BATCH, 8),
     ("SET", "kv-redis", b"SET key%d " + b"v" * 100, b"+OK\r\n", 1, 96),
     ("GET", "kv-redis", b"GET key%d", b"$100\r\n" + b"v" * 100 + b"\r\n", 1, 96),
     ("kv-get", "kv-get"),
@@ -141,8 +146,9 @@ class CountedCluster:
             kv-cluster up 4 --encrypted --partitions 16 --redis {port}
             eval "$(kv-cluster env)"
             kv-keyspace create locks --kind cp --transactions
-            kv-keyspace create batches --kind cp
-            kv-keyspace create bulk
+            kv-keyspace create batches --kind cp --group-by /
+            kv-keyspace create bulk --group-by /
+            kv-keyspace create scattered --kind cp
             umask 077
             kv-access add shop --role write >client.toml 2>/dev/null
             kv-wait --settled --timeout 5m
@@ -183,13 +189,22 @@ class CountedCluster:
 
     def warm_up(self):
         """Lets the clients connect to all members, and counts what the timers cost without requests."""
-        self.send("client", "put", "default", 1, 300)
+        for _ in range(4):
+            self.tick()
+            self.send("client", "put", "default", 1, 64)
         self.send(*next(case[1:5] for case in CASES if case[0] == "SET"), 300)
-        for _ in range(5):
-            seconds, counts = self.count_during("idle", lambda: time.sleep(0.5))
-            for kind, measure in itertools.product(counts, MEASURES):
-                rate = counts[kind][measure] / seconds
-                self.idle[kind, measure] = min(rate, self.idle.get((kind, measure), rate))
+        samples = []
+        for _ in range(3):
+            # Five seconds without a write would start a flush.
+            self.tick()
+            self.send("client", "put", "default", 1, 16)
+            samples.append(self.count_during("idle", lambda: time.sleep(2)))
+        for kind, measure in itertools.product((*DAEMONS, "client"), MEASURES):
+            self.idle[kind, measure] = min(counts[kind][measure] / seconds for seconds, counts in samples)
+
+    def tick(self):
+        """Runs the client's timers, which stand still while it is counted."""
+        self.send("client", "tick", "default", 0, 2)
 
     def send(self, sender, *arguments):
         if sender == "client":
@@ -210,11 +225,14 @@ class CountedCluster:
     def count(self, name, sender, *arguments):
         """Returns the counts for one request of a case, by kind of process and measure."""
         if sender == "kv-get":
-            run(*self.counted(sender, "bin/kv-get"), "key0", env=self.client_environment())
+            run(*self.counted(sender, "bin/kv-get"), "0/0", env=self.client_environment())
             counts = self.take_profiles(name)
             return {(sender, measure): counts[sender][measure] for measure in MEASURES}
+        self.tick()
         seconds, counts = self.count_during(name, lambda: self.send(sender, *arguments))
         requests = arguments[-2] * arguments[-1]
+        if name.endswith("scatter"):
+            return {(sender, "frames"): counts[sender]["frames"] / requests}
         return {(kind, measure): (counts[kind][measure] - seconds * self.idle[kind, measure]) / requests
                 for kind in (sender, "kv-coordinator", "kv-node") for measure in MEASURES}
 
@@ -229,8 +247,9 @@ def read_budgets():
 
 
 def format_rows(name, counts):
-    return [f"{name:13} {kind:15} {counts[kind, 'instructions']:10.0f} {counts[kind, 'system calls']:8.2f} "
-            f"{counts[kind, 'frames']:8.3f}" for kind, measure in counts if measure == "frames"]
+    return [f"{name:13} {kind:15} {counts.get((kind, 'instructions'), 0):10.0f} "
+            f"{counts.get((kind, 'system calls'), 0):8.2f} {counts[kind, 'frames']:8.3f}"
+            for kind, measure in counts if measure == "frames"]
 
 
 def find_faults(counts, budgets, measures):
@@ -245,11 +264,17 @@ def find_faults(counts, budgets, measures):
 
 def count_rounds(cluster, case, rounds):
     """Yields after each round all counts so far, in sorted lists."""
+    is_read = case[0] != "kv-get" and "get" in case[0].lower()
     # A cp record grows with its first few writes.
-    for _ in range(0 if "get" in case[0].lower() else 4):
+    for _ in range(0 if is_read or case[0] == "kv-get" else 4):
+        cluster.tick()
         cluster.send(*case[1:])
     so_far = collections.defaultdict(list)
     for _ in range(rounds):
+        if is_read:
+            # An idle kv-node would flush the keys, and a read from a table costs more.
+            cluster.tick()
+            cluster.send(*CASES[CASES.index(case) - 1][1:])
         for key, count in cluster.count(*case).items():
             so_far[key] = sorted(so_far[key] + [count])
         yield so_far
@@ -266,7 +291,9 @@ def check(cluster):
     for number, case in enumerate(CASES, 2):
         # Probes and hedged reads add to some rounds, while a regression adds to all.
         for so_far in count_rounds(cluster, case, ROUNDS_MAX):
-            counts = {key: each[0] for key, each in so_far.items()}
+            # A far lower count comes from a stalled machine, whose timers have not run.
+            counts = {key: next((count for count in each if count >= budgets[case[0]].get(key, 0) / 2), each[-1])
+                      for key, each in so_far.items()}
             faults = find_faults(counts, budgets[case[0]], measures)
             if not faults:
                 break
@@ -280,7 +307,11 @@ def write_budgets(cluster):
     lines = [line for line in BUDGETS.read_text().splitlines() if line.startswith("#")] + [toolchain()]
     for case in CASES:
         *_, rounds = count_rounds(cluster, case, ROUNDS_FOR_BUDGETS)
-        lines += format_rows(case[0], {key: each[1] for key, each in rounds.items()})
+        counts = {key: each[-2] for key, each in rounds.items()}
+        # A batch has a whole number of frames. Slightly fewer mean that too much idle work was subtracted.
+        size = BATCH if BATCH in case[-2:-1] else 1
+        counts |= {key: max(count, round(count * size) / size) for key, count in counts.items() if key[1] == "frames"}
+        lines += format_rows(case[0], counts)
     BUDGETS.write_text("\n".join(lines) + "\n")
     return True
 
