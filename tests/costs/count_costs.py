@@ -307,7 +307,8 @@ def write_budgets(cluster):
     lines = [line for line in BUDGETS.read_text().splitlines() if line.startswith("#")] + [toolchain()]
     for case in CASES:
         *_, rounds = count_rounds(cluster, case, ROUNDS_FOR_BUDGETS)
-        counts = {key: each[-2] for key, each in rounds.items()}
+        # Background work may spoil several rounds.
+        counts = {key: min(each[-2], 1.05 * each[1]) for key, each in rounds.items()}
         # A batch has a whole number of frames. Slightly fewer mean that too much idle work was subtracted.
         size = BATCH if BATCH in case[-2:-1] else 1
         counts |= {key: max(count, round(count * size) / size) for key, count in counts.items() if key[1] == "frames"}
