@@ -1,7 +1,7 @@
 """Relays one TCP connection to the endpoint argv[1], and prints its own endpoint.
 
-It holds the client's first large write until the FIFO argv[2] is written. Once the server has answered that and has
-fallen silent, it prints `answered`.
+It holds the client's first large write until the FIFO argv[2] is written. Once the server has answered
+that and has fallen silent, it prints `answered`.
 """
 
 import pathlib

@@ -41,8 +41,9 @@ FRAME_FUNCTION = "kv::FrameBuilder::take("
 # A case has a name, the program that sends its requests, and that program's arguments. Each read follows the
 # write of its keys. A client remembers batches for some seconds, so the single requests come first.
 #
-# Frames that reach a daemon at about the same time may share its next frames. So each batch stays within one key
-# group, and has one frame on each connection. Scattered batches check routing, and only the client's frames count.
+# Frames that reach a daemon at about the same time may share its next frames. So each batch stays within one
+# key group, and has one frame on each connection. Scattered batches check routing, and only the client's
+# frames count.
 CASES = (
     ("put", "client", "put", "default", 1, 96),
     ("get", "client", "get", "default", 1, 96),
@@ -292,7 +293,7 @@ def check(cluster):
         # Probes and hedged reads add to some rounds, while a regression adds to all.
         for so_far in count_rounds(cluster, case, ROUNDS_MAX):
             # A far lower count comes from a stalled machine, whose timers have not run.
-            counts = {key: next((count for count in each if count >= budgets[case[0]].get(key, 0) / 2), each[-1])
+            counts = {key: next((n for n in each if n >= budgets[case[0]].get(key, 0) / 2), each[-1])
                       for key, each in so_far.items()}
             faults = find_faults(counts, budgets[case[0]], measures)
             if not faults:
@@ -311,7 +312,8 @@ def write_budgets(cluster):
         counts = {key: min(each[-2], 1.05 * each[1]) for key, each in rounds.items()}
         # A batch has a whole number of frames. Slightly fewer mean that too much idle work was subtracted.
         size = BATCH if BATCH in case[-2:-1] else 1
-        counts |= {key: max(count, round(count * size) / size) for key, count in counts.items() if key[1] == "frames"}
+        counts |= {key: max(count, round(count * size) / size)
+                   for key, count in counts.items() if key[1] == "frames"}
         lines += format_rows(case[0], counts)
     BUDGETS.write_text("\n".join(lines) + "\n")
     return True

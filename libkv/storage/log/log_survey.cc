@@ -109,7 +109,9 @@ class LogSurveyor {
                                    cut.end_offset);
     chain_->end(options_.known_durable);
   }
-  bool is_told_of(const LogCut& cut) const { return options_.flushed && cut.reports_damage(*options_.flushed); }
+  bool is_told_of(const LogCut& cut) const {
+    return options_.flushed && cut.reports_damage(*options_.flushed);
+  }
 
   /// The one before it is told of then: what it should have had is known.
   Status read_segment(size_t index) {
