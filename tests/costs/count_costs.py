@@ -204,7 +204,7 @@ class CountedCluster:
             self.idle[kind, measure] = min(counts[kind][measure] / seconds for seconds, counts in samples)
 
     def tick(self):
-        """Runs the client's timers, which stand still while it is counted."""
+        """Runs the client's timers, which are paused while it is counted."""
         self.send("client", "tick", "default", 0, 2)
 
     def send(self, sender, *arguments):

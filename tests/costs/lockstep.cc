@@ -1,5 +1,5 @@
 // A client that sends requests in batches, and waits for a whole batch before it sends the next.
-// Its clock stands still meanwhile, so that its work does not depend on the machine's speed.
+// Its clock is paused meanwhile, so that its work does not depend on the machine's speed.
 //
 // It reads lines of `get|put|transfer KEYSPACE BATCH_SIZE BATCHES`, and prints `done` after each.
 // The keys are `BATCH/NUMBER`, from 0/0 on. The verb `tick` sets its clock, and runs its timers
