@@ -50,10 +50,10 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 	- If no replica reports the put and some cannot be asked or have restarted since, a strict put ends as *unknown*, but a sloppy put is applied again. A
 	  value that was deleted meanwhile may then come back (history 7). No acknowledged put is lost that way, except in an lww
 	  keyspace, where the repeated put has a new timestamp.
-	- In an ap keyspace, an attempt that arrives late may still be applied, and replace a newer write, unless its deadline has passed
-	  ("Deadlines" in *kv-protocol*(7)). Over a slow link, and for a value over 16 KiB before the first reply on a connection,
-	  the deadline is 50 seconds later. For that time, the replicas that a retry has reached refuse the attempt, unless they
-	  restart or see over 65,536 retries. With a client or coordinator before 0.6.0, an attempt from another host may have no deadline.
+	- In an ap keyspace, an attempt that arrives after its deadline is refused ("Deadlines" in *kv-protocol*(7)). Over a slow link,
+	  or with a value over 16 KiB on a new connection, it may be 50 seconds later if the replicas confirm that no retry has succeeded.
+	  It can then replace a newer write only if a retry runs at the same time, and meets the first exception. With a client or
+	  coordinator before 0.6.0, an attempt from another host may have no deadline.
 
 *Corruption is detected*
 	A replica that reads a bad checksum counts as not having answered. Damage never appears as an old value or a missing key. If

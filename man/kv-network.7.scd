@@ -114,7 +114,9 @@ commands a timeout of at least twelve round trips.
 
 Timeouts apply only to silent peers. While a connection is transferring a long message, nothing that waits for it times out or is
 resent. This holds for clients' requests, repair, hints, moves and changes of the cluster map. Only a put that travels for
-more than 50 seconds and a quarter of its timeout is refused as too old, and sent again with more time. A longer *--timeout* avoids that.
+more than 50 seconds and a quarter of its timeout is refused as too old, and sent again with more time. So is one that travels for
+a sixth of its timeout, if its key's replicas differ, or if they cannot rule out that it was retried meanwhile. They cannot if W replicas and
+fallbacks, or one with a local quorum, are down, have just restarted or moved, or have overwritten 200,000 values since. A longer *--timeout* avoids both.
 
 A command can therefore take longer than its *--timeout*. It fails a few seconds after the transfer has stopped, and waits at most
 an hour for one request. Use *timeout*(1) for a hard limit.

@@ -150,6 +150,9 @@ every member that is not dead has reported it.
 
 	If _until_ does not apply, a put's _fallback\_until_ does, unless it is 0. Its clock is _fallback\_clock_. If that is 0, it counts from
 	the end of the ZMTP handshake, so a client can set it before it knows the coordinator's clock. That form applies only over TCP.
+	For slow links, _extension_ postpones this deadline for a put that has used half of its time on its way. In an ap keyspace,
+	that put is _late_ unless the replicas confirm that no retry of it has reached a write quorum. If _detail_ begins with
+	"the put was too long on its way: ", retry with more time.
 
 	If the coordinator was paused for over 200 ms, a put or transaction whose _until_ does not apply counts as sent when the pause began.
 	It may then be answered with _late_, and can be retried. That lasts for a quarter of the pause, and for at most half a second
@@ -264,7 +267,8 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                   clock u64, condition u8, version putid, handed_on bool,
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
                   made_in list of ballot, has_all_rounds bool, queued duration,
-                  timeout duration, fallback_until duration, fallback_clock u64}
+                  timeout duration, fallback_until duration, fallback_clock u64,
+                  extension duration}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64],

@@ -309,7 +309,8 @@ void Client::adapt_deadline(size_t endpoint, ClientMessage* message) const {
             knows_clock ? 0 : demand_of(request).bytes - kWaitingRequestBytes);
         if (knows_clock && !is_slow) return;
         if constexpr (requires { request.fallback_until; }) {
-          request.fallback_until = request.until + (is_slow ? kSlowTransferMax : Duration());
+          request.fallback_until = request.until;
+          request.extension = is_slow ? kSlowTransferMax : Duration();
           request.fallback_clock = knows_clock ? request.clock : 0;
         }
         if (is_slow) request.clock = 0;

@@ -318,7 +318,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (!may_pass(meant)) return finish(std::move(reply), actions);
   if (grace_until_) return give_up(now, actions);
   if (!awaited_) return wake(actions);
-  allow_longer_try(now);
+  allow_longer_try(now, detail->starts_with(kTryTooShort));
   try_again_later(now, actions);
 }
 
@@ -345,12 +345,12 @@ void ClientRequest::report_answer(const ClientReply& reply, Answer answer, Try* 
 
 /// A write is made only within its try's time, which a slow link may have used up. The coordinator
 /// may give up before all of it has passed, so half of it spent on transfers counts as well.
-void ClientRequest::allow_longer_try(Instant now) {
+void ClientRequest::allow_longer_try(Instant now, bool is_asked_for) {
   const Duration took = now - sent_;
   const bool was_too_short = took >= patience_ || 2 * underway_for_ >= patience_;
-  if (!is_write() || !has_waited_ || !was_too_short) return;
+  if (!is_write() || !(is_asked_for || (has_waited_ && was_too_short))) return;
   slow_patience_ = std::min(3 * took, limits::request_timeout_max);
-  deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
+  if (has_waited_) deadline_ = std::max(deadline_, now + settings_.pause_max + slow_patience_);
 }
 
 /// A coordinator that is still waiting for a replica replies just before the try ends. A success

@@ -149,7 +149,7 @@ class ClientRequest {
   void expect_no_answers(size_t endpoint);
   bool keeps_waiting(Instant now);
   void wait_until(Instant end);
-  void allow_longer_try(Instant now);
+  void allow_longer_try(Instant now, bool is_asked_for);
   void allow_full_patience(const msg::PutDone& done, const Try& retry, Instant now);
   void try_again_later(Instant now, ClientActions* actions);
   void set_outcome(const std::string& what, std::optional<Answer> hopeless = std::nullopt);

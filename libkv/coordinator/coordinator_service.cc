@@ -392,12 +392,22 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
 /// Returns Duration::max() if there is none. The put loses it, because it may be handed on.
 Duration CoordinatorService::take_fallback_deadline(PeerId client, msg::ClientPut* put,
                                                     Instant now) const {
-  const Duration until = std::exchange(put->fallback_until, {});
-  if (until <= Duration::zero()) return Duration::max();
-  if (put->fallback_clock != 0) return put->fallback_clock == clock_ ? until : Duration::max();
-  const std::optional<Duration> age = transport_.connection_age(client);
-  if (!age) return Duration::max();
-  return now.time_since_epoch() + std::min(until - *age, limits::request_timeout_max);
+  Duration until = std::exchange(put->fallback_until, {});
+  const Duration extension = std::exchange(put->extension, {});
+  if (until <= Duration::zero() || put->clock == clock_) return Duration::max();
+  if (put->fallback_clock == 0) {
+    const std::optional<Duration> age = transport_.connection_age(client);
+    if (!age) return Duration::max();
+    until = now.time_since_epoch() + std::min(until - *age, limits::request_timeout_max);
+  } else if (put->fallback_clock != clock_) {
+    return Duration::max();
+  }
+  const Duration left = until - now.time_since_epoch();
+  const Duration time = std::clamp(put->time_left, {}, limits::request_timeout_max);
+  if (extension <= Duration::zero() || left > time / 2) return until;
+  put->extension = std::min(extension, limits::request_timeout_max);
+  put->begun_ago += time - left;
+  return until + put->extension;
 }
 
 /// Refuses a request that has lain in the socket, or been on its way, for most of its time. It

@@ -1,9 +1,10 @@
-"""Relays one TCP connection to the endpoint argv[1], and prints its own endpoint.
+"""Relays one TCP connection to the endpoint argv[1], and prints its own endpoint on the same host.
 
-It holds the client's first large write until the FIFO argv[2] is written. Once the server has answered
-that and has fallen silent, it prints `answered`.
+It holds all that the client sends from its first large write on, until the FIFO argv[2] is written. Once
+the server has answered that and has fallen silent, it prints `answered`.
 """
 
+import contextlib
 import pathlib
 import select
 import socket
@@ -25,11 +26,15 @@ def relay_handshake(client, server):
 
 
 def main():
-    listener = socket.create_server(("127.0.0.1", 0))
-    print(f"tcp://127.0.0.1:{listener.getsockname()[1]}", flush=True)
+    host, port = sys.argv[1].removeprefix("tcp://").rsplit(":", 1)
+    listener = socket.create_server((host, 0))
+    print(f"tcp://{host}:{listener.getsockname()[1]}", flush=True)
     client = listener.accept()[0]
-    server = socket.create_connection(tuple(sys.argv[1].removeprefix("tcp://").rsplit(":", 1)))
+    server = socket.create_connection((host, port))
     held = relay_handshake(client, server)
+    with contextlib.suppress(ConnectionResetError):
+        while data := client.recv(1 << 16):
+            held += data
     pathlib.Path(sys.argv[2]).read_text()
     server.sendall(held)
     # The replies are encrypted, and that to a probe may come first.

@@ -267,12 +267,52 @@ http_status() {
   kill -KILL "${helpers[-1]}"
 }
 
+@test "every frame has the role of its own connection, while connections of two roles come and go" {
+  start_hosts 3 --partitions 8
+  (umask 077 && kv-access add viewer --role read >viewer.toml)
+  kv-wait --settled --timeout 60s
+  configs=(client viewer) clients=()
+  for client in {1..40}; do
+    config=${configs[client <= 2 ? client - 1 : RANDOM % 2]}
+    seq -f "$config-$client-%g"$'\tvalue' $((1 + RANDOM % 300)) | tee -a "$config.sent" |
+      "${as_client[@]}" KV_CONFIG="$config.toml" kv-put --tsv --timeout 60s 2>>"$config.log" &
+    clients+=("$!")
+    ((RANDOM % 3)) || wait "$!" || true
+  done
+  wait "${clients[@]}" || true
+  grep -q denied viewer.log
+  assert_equal "$(kv-scan --count --prefix viewer)" 0
+  assert_equal "$(kv-scan --count)" "$(wc -l <client.sent)"
+}
+
+# Starts a proxy for member 1. Its endpoint is in the file `proxy`, and it waits for the FIFO `release`.
+start_holding_proxy() {
+  namespace=$(ip netns list | cut -d ' ' -f 1 | grep -e '-1$')
+  mkfifo release
+  in_background ip netns exec "$namespace" python3 "$BATS_TEST_DIRNAME/holding_proxy.py" \
+    "$(endpoint_of 1 coordinator)" release >proxy
+  await 20 test -s proxy
+}
+
+@test "a large put that a proxy has held beyond its retry is refused, although the replicas have forgotten that" {
+  start_hosts 3 --partitions 8
+  start_holding_proxy
+  "${as_client[@]}" KV_ENDPOINT="$(<proxy),$(endpoint_of 2 coordinator)" kv-put key "$(printf '%20000s' old)"
+  # The key's record remembers the retry until it is purged.
+  kv-del --w 3 key
+  kv-repair-now --reclaim --timeout 60s >/dev/null
+  kv-put --w 3 key new
+  for member in 1 2 3; do kv-cluster restart "$member" kv-node; done
+  await 20 kv-put --w 3 --strict other value
+  echo >release
+  await 20 grep -q answered proxy
+  assert_equal "$(kv-get key | tr -d ' ')" new
+}
+
 @test "the first put of a connection is refused if a proxy has held it beyond its deadline" {
   unshare --time true || skip 'there are no time namespaces'
   start_hosts 3 --partitions 8
-  mkfifo release
-  in_background python3 "$BATS_TEST_DIRNAME/holding_proxy.py" "$(endpoint_of 1 coordinator)" release >proxy
-  await 20 test -s proxy
+  start_holding_proxy
   assert_exit 4 unshare --time --monotonic 86400 --fork "${as_client[@]}" KV_ENDPOINT="$(<proxy)" \
     kv-put --timeout 2s key "$(printf '%1000s' old)"
   kv-put key new

@@ -16,7 +16,7 @@ static_assert(2 * limits::copies_max <= 16, "Entry::durable has a bit for each c
 
 bool PutGroup::is_plain(const Request& request) {
   return request.try_number == 0 && request.traced == 0 && request.time_left >= kGroupTimeMin &&
-         !is_large(request);
+         request.extension == Duration::zero() && !is_large(request);
 }
 
 PutGroup::PutGroup(const Settings& settings, GroupTerms terms, std::vector<Entry> room)

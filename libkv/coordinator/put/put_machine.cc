@@ -6,6 +6,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/put/put_messages.h"
+#include "libkv/wire/request_cost.h"
 
 namespace kv {
 
@@ -46,7 +47,9 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
   give_up_ = deadline_ + settings_.grace;
   begun_ = at.now - request_.begun_ago;
   earlier_over_ = at.now + request_.earlier_left;
-  patience_ = request_.try_number == 0
+  may_be_overtaken_ = is_extended();
+  patience_ = may_be_overtaken_ ? Patience(plan_.patience, request_.time_left)
+              : request_.try_number == 0
                   // A pause of this process may have used up a part of the try.
                   ? Patience(plan_.patience, request_.time_left + request_.begun_ago)
                   : Patience::of_retried_put(plan_.patience, request_.time_left, request_.begun_ago,
@@ -100,7 +103,8 @@ void PutMachine::go_on(const Step& step) {
     if (adopted_ != stands) adopt(*stands, step);
   } else if (replied_ || state == AttemptState::waiting) {
     return;
-  } else if ((stands || try_in_doubt_) && !has_searched_ && !KV_PLANTED(mint_without_search)) {
+  } else if ((stands || try_in_doubt_ || may_be_overtaken_) && !has_searched_ &&
+             !KV_PLANTED(mint_without_search)) {
     search(step);
   } else {
     mint_next(step);
@@ -296,11 +300,27 @@ void PutMachine::on_answer(const msg::PutFound& found, const Moment& at,
   settle(step);
 }
 
+/// Returns true if the search shows that no later try was acknowledged before this one arrived.
+bool PutMachine::rules_out_later_try() const {
+  // That try may have gone to another data centre, where one replica is a local quorum.
+  const bool is_local = rule_.slots() != (1U << plan_.list.slots.size()) - 1;
+  return search_->record().is_empty() && search_->may_have_it() < (is_local ? 1 : rule_.needed());
+}
+
 void PutMachine::look_at_search(const Step& step) {
   if (search_->newer_epoch() && !finished_) next_plan_.want(*search_->newer_epoch(), step);
   if (replied_ || next_plan_.is_awaited()) return;
   dead_slots_ = search_->dead_slots();
-  switch (search_->verdict(step.now())) {
+  const PutSearch::Verdict verdict = search_->verdict(step.now());
+  if (may_be_overtaken_) {
+    if (!rules_out_later_try()) {
+      if (verdict == PutSearch::Verdict::open) return;
+      return fail(Answer::late, "a retry may have been applied", step);
+    }
+    may_be_overtaken_ = false;
+    if (!try_in_doubt_) return mint_next(step);
+  }
+  switch (verdict) {
     case PutSearch::Verdict::open:
       return;
     case PutSearch::Verdict::found:
@@ -350,7 +370,7 @@ void PutMachine::drop_replaced(MintAttempt& attempt, const Step& step) {
     return is_older(each, own) || (is_plain_delete(request_) && !each.tombstone);
   };
   if (std::ranges::none_of(attempt.record.siblings, is_replaced)) return;
-  attempt.widened = step.now() < deadline_;
+  attempt.widened = may_cover(step.now());
   if (!attempt.widened) return fail_short(step);
   std::erase_if(attempt.record.siblings, is_replaced);
 }
@@ -526,8 +546,7 @@ void PutMachine::look_at_spread(const Step& step) {
       if (!is_reply_held_) reply(Answer::ok, "", step);
       return;
     }
-    // After the deadline the client may have gone on, and somebody written since.
-    if (step.now() >= deadline_) return fail_short(step);
+    if (!may_cover(step.now())) return fail_short(step);
     if (!next_plan_.is_awaited()) cover_older(step);
     return;
   }
@@ -612,7 +631,10 @@ void PutMachine::fail_short(const Step& step) {
 
 void PutMachine::fail(Answer if_nothing_stored, const std::string& why, const Step& step) {
   if (replied_) return;
-  reply(may_be_stored() ? Answer::unknown : if_nothing_stored, why, step);
+  const Answer answer = may_be_stored() ? Answer::unknown : if_nothing_stored;
+  const bool needs_more_time =
+      is_extended() && (answer == Answer::late || answer == Answer::unknown);
+  reply(answer, needs_more_time ? kTryTooShort + why : why, step);
 }
 
 void PutMachine::reply(Answer answer, std::string detail, const Step& step) {

@@ -140,6 +140,10 @@ class PutMachine {
   void attempt_is_late(MintAttempt& attempt, const Step& step);
   void give_up_silent(const Moment& at);
   void search(const Step& step);
+  bool is_extended() const { return request_.extension > Duration::zero(); }
+  /// After the time that the client gave the try, it may have gone on, and somebody written since.
+  bool may_cover(Instant now) const { return now < deadline_ && !is_extended(); }
+  bool rules_out_later_try() const;
   void look_at_search(const Step& step);
   void take_found(const Step& step);
   void drop_replaced(MintAttempt& attempt, const Step& step);
@@ -171,9 +175,10 @@ class PutMachine {
   Instant deadline_{};  ///< The client's try: nothing is minted or covered after it.
   Instant reply_by_{};  ///< Later than that if a slow link still carries the value.
   Instant give_up_{};
-  Instant begun_{};            ///< The put's first try.
-  Instant earlier_over_{};     ///< When no attempt of an earlier try can be made any more.
-  bool try_in_doubt_ = false;  ///< An earlier try of the client's may have been made.
+  Instant begun_{};                ///< The put's first try.
+  Instant earlier_over_{};         ///< When no attempt of an earlier try can be made any more.
+  bool try_in_doubt_ = false;      ///< An earlier try of the client's may have been made.
+  bool may_be_overtaken_ = false;  ///< This try came late, and a later one may have been made.
 
   MintSites sites_;
   std::optional<PutLayout> layout_;  ///< Of the plan, for layout_site_.

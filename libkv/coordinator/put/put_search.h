@@ -56,6 +56,8 @@ class PutSearch {
   std::string doubt() const;
   /// Returns true if the member has not made the put, and refuses the earlier attempts.
   bool has_said_no(MemberNumber member) const;
+  /// Counts the members that have not said no.
+  size_t may_have_it() const { return places_.size() - count(Word::no); }
   /// The members that have not answered.
   std::vector<MemberNumber> silent() const;
   /// Counts the slots whose reader is dead: by the map for good, or as a process of this host.

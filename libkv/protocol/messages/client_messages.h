@@ -102,9 +102,12 @@ struct ClientPut {
   /// clock `fallback_clock`. If that is 0, it counts from the handshake of the TCP connection.
   Duration fallback_until{};
   uint64_t fallback_clock = 0;
+  /// A slow link may deliver the put this much after `fallback_until`. Its client may have retried
+  /// it by then, so the replicas are first asked for it. A coordinator clears this if it is unused.
+  Duration extension{};
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
-            ae, af, ag)
-  static constexpr size_t kLaterFields = 18;
+            ae, af, ag, ah)
+  static constexpr size_t kLaterFields = 19;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 

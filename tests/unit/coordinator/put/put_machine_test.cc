@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/wire/request_cost.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -224,6 +225,36 @@ TEST_F(PutMachineTest, WhoHasGoneIsNotWaitedForWhereHintsCount) {
   }
 }
 
+TEST_F(PutMachineTest, ALateTryIsMintedOnlyIfNoQuorumCanHaveItsRetry) {
+  put_.extension = 50s;
+  ring_.map.keyspaces[0].strict = false;
+  ring_.publish();
+  // Each replica says yes or no, or cannot tell.
+  for (const std::string answers : {"nn", "?nn", "?n?", "ny"}) {
+    SCOPED_TRACE(answers);
+    begin();
+    const auto asked = actions_.to_nodes;
+    ASSERT_EQ(asked.size(), 3U);
+    for (size_t i = 0; i < answers.size(); ++i) {
+      msg::PutFound found;
+      found.id = std::get<msg::FindPut>(asked[i].message).id;
+      if (answers[i] == 'n') found.known = msg::PutKnown::no;
+      if (answers[i] == 'y') {
+        found.known = msg::PutKnown::yes;
+        found.record = made(0).record;
+      }
+      machine_->on_answer(found, at_, &next());
+    }
+    if (answers.ends_with("nn")) {
+      take<msg::Mint>();
+      continue;
+    }
+    EXPECT_TRUE(actions_.to_nodes.empty());
+    ASSERT_TRUE(actions_.reply);
+    EXPECT_EQ(std::get<msg::PutDone>(*actions_.reply).answer, Answer::late);
+  }
+}
+
 TEST_F(PutMachineTest, TwoAttemptsAreSpreadWithTheLowerOfTheirRounds) {
   ring_.map.keyspaces[0].strict = false;
   ring_.publish();
@@ -297,6 +328,23 @@ TEST_F(RepeatedMintTest, ATryThatALaterOneHasOvertakenCoversNothing) {
   answer_.record.siblings[0].attempt += 16;
   machine_->on_answer(answer_, at_, &next());
   EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
+}
+
+TEST_F(RepeatedMintTest, ALateTryCoversNothingAndAsksForMoreTime) {
+  put_.extension = 50s;
+  begin();
+  const auto asked = actions_.to_nodes;
+  msg::PutFound no;
+  no.known = msg::PutKnown::no;
+  for (size_t i = 0; i < 2; ++i) {
+    no.id = std::get<msg::FindPut>(asked.at(i).message).id;
+    machine_->on_answer(no, at_, &next());
+  }
+  answer_.id = take<msg::Mint>().id;
+  machine_->on_answer(answer_, at_, &next());
+  EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
+  ASSERT_TRUE(actions_.reply);
+  EXPECT_TRUE(std::get<msg::PutDone>(*actions_.reply).detail.starts_with(kTryTooShort));
 }
 
 /// A plain delete or put whose client lost its connection, and tried again at another coordinator.
