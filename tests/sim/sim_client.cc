@@ -312,6 +312,12 @@ void SimClient::perform(ClientActions actions, Instant now) {
     if (!actions.send) return;
     ClientActions::ToCoordinator send = *actions.send;
     if (!options_.sets_deadlines) std::visit([](auto& each) { each.clock = 0; }, send.message);
+    if (auto* put = std::get_if<msg::ClientPut>(&send.message);
+        put != nullptr && options_.extension != Duration::zero()) {
+      put->fallback_until = put->until;
+      put->fallback_clock = std::exchange(put->clock, 0);
+      put->extension = options_.extension;
+    }
     if (routing_.send(send.endpoint, send.message, now)) return;
     actions = {};
     request_->on_connect_failed(send.endpoint, {ErrorKind::unavailable, "nobody listens"}, now,

@@ -40,6 +40,7 @@ struct SimClientOptions {
   std::string keyspace = {};                    ///< To which most requests go.
   TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.
   bool sets_deadlines = true;
+  Duration extension{};    ///< See ClientPut::extension.
   bool routes = false;     ///< It learns the ring (sim_routing.h).
   double huge_values = 0;  ///< The share of values that have over 64 KiB.
   Duration ttl_max = 30s;

@@ -16,6 +16,11 @@ SimApplicationOptions draw_command(SimCluster& cluster, SimHost host, uint64_t s
   options.pauses_timeouts = true;
   if (seed % 4 == 0) options.sockets.clock = kSimClock;
   if (random.chance(0.5)) options.sockets.buffer_bytes = size_t{256} << random.below(6);
+  // A gateway never blocks, so its client may delay frames for a saturated coordinator.
+  if (seed % 4 == 1) {
+    options.is_daemon = options.routes = true;
+    options.pauses_timeouts = false;
+  }
   return options;
 }
 
@@ -56,6 +61,7 @@ void SimCommand::end_of_turn(Instant now) {
     finish_poll();
   }
   advance(now);
+  if (options().is_daemon) return client().turn(Duration::zero());
   if (now < next_block_ || random().chance(0.5)) client().flush();
   if (now < next_block_) return;
   cluster().trace().info("blocked", {{"host", options().host}});

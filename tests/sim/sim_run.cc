@@ -181,6 +181,7 @@ void SimRun::make_clients() {
     options.keyspace = world_.keyspace;
     options.routes = options_.routes;
     options.sets_deadlines = world_.sets_deadlines;
+    options.extension = world_.extension;
     options.only_pauses = world_.only_pauses;
     options.transactions = transactions_.get();
     options.huge_values = world_.huge_values;

@@ -861,6 +861,17 @@ SimWorld failed_copies() {
   return world;
 }
 
+/// Puts may arrive long after their retries, as over a slow link.
+SimWorld late_puts() {
+  SimWorld world = retries();
+  world.name = "late_puts";
+  world.extension = 50s;
+  world.memory_engine = 1;
+  world.clients_min = 40;
+  world.clients_max = 60;
+  return world;
+}
+
 /// Clients set no deadlines, and their tries wait in the sockets of paused coordinators.
 SimWorld old_clients() {
   SimWorld world = retries();
@@ -933,7 +944,8 @@ const std::vector<SimWorld>& worlds() {
                                             cp_rounds(),
                                             damaged_hints(),
                                             failed_copies(),
-                                            old_clients()};
+                                            old_clients(),
+                                            late_puts()};
   return all;
 }
 

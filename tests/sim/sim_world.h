@@ -52,6 +52,7 @@ struct SimWorld {
   bool kills_only_coordinators = false;  ///< The fault `daemon_kill` spares the other daemons.
   bool rots_logs = false;      ///< The fault `rot` damages the log, and the member then restarts.
   bool sets_deadlines = true;  ///< The clients know their coordinators' clocks.
+  Duration extension{};        ///< The clients add this to their puts' deadlines.
   unsigned rotten_blocks = 1;  ///< Each fault `rot` damages this many.
   unsigned commands = 0;   ///< If there are any, they carry the clients' requests (sim_command.h).
   double huge_values = 0;  ///< The share of values that have over 64 KiB.
