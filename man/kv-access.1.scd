@@ -31,7 +31,7 @@ A single command uses the first listed coordinator that answers. So *add* groups
 for each new client. Members that are not active come last in their group. The first group is the data centre of *--dc*, or else that of the
 lowest member. All data centres share one rotation, so add the clients of one data centre in a row.
 
-A running gateway or bulk command learns the other members by itself (routing). The list in the file does not follow changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
+A running gateway or bulk command learns the other members by itself (routing), unless *KV_ENDPOINT* overrides the file. The list in the file does not follow changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
 
 If the output of *add*, *new-client* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
 read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.

@@ -12,7 +12,7 @@ This page describes how kv behaves over TCP. *kv-security*(7) describes keys, an
 
 A client starts with the coordinators that are *listed* in _client.endpoint_. Without routing, it uses the one that served it
 last, and after a failure the next one. With routing, it learns the ring from them, and sends each request to a member that holds
-the key. The load then spreads over all members, and the client keeps working after the listed ones have been removed. Its next
+the key. A heavy load then spreads over all members, and the client keeps working after the listed ones have been removed. Its next
 start still needs a listed endpoint that works.
 
 Routing is on if the endpoints come from a settings file, and off if they come from *--endpoint* or *KV_ENDPOINT*.

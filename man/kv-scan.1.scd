@@ -60,6 +60,9 @@ Each page of an ordered scan searches every partition, so its cost grows with th
   *--prefix ann/* and *--from ann/2026 --to ann/2027*, but not for *--prefix ann*, which also matches _anna/1_.
 - *--unordered*, *--segment* and *--count* read partition by partition. The first two need members of version 0.3.0 or newer.
 
+A scan also reads deleted keys until they are purged, which happens soon if scans keep passing many (*kv-consistency*(7)). The reader of
+a queue can skip them with *--from*.
+
 # OPTIONS
 
 *--prefix* _P_

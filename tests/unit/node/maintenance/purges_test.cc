@@ -251,8 +251,9 @@ TEST_F(PurgesTest, FewDeadRecordsAreDueOnlyOnceScansKeepPassingThem) {
   remove("a");
   remove_beside("k", 100);
   pass(10s);
-  const auto scan = [this](const std::string& to, int times) {
+  const auto scan = [this](const std::string& to, int times, uint32_t page = 0) {
     msg::ScanPage request;
+    request.records_max = page;
     request.epoch = replica->epoch();
     request.time_left = 5s;
     request.keyspace = kKeyspace;
@@ -270,6 +271,8 @@ TEST_F(PurgesTest, FewDeadRecordsAreDueOnlyOnceScansKeepPassingThem) {
   EXPECT_EQ(status().dead.size(), 1U);
   dead_keys("k", 1000);
   EXPECT_TRUE(status().dead.empty());
+  scan("z", 20, 17);
+  EXPECT_EQ(status().dead.size(), 1U) << "the small pages of a queue are all dead";
 }
 
 TEST_F(PurgesTest, ANewMemberCountsTheDeletesThatAreOlderThanItself) {
