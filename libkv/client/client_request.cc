@@ -412,6 +412,8 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
   tries_.back().is_unsent = true;
+  // The limit on late tries is for those that cross a slow link.
+  if (late_tries_ > 0) --late_tries_;
   was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
   expect_no_answers(endpoint);
   if (tries_.back().met_old_connection) return on_disconnected(endpoint, now, actions);

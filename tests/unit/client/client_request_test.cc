@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/wire/request_cost.h"
+
 namespace kv {
 namespace {
 
@@ -76,6 +78,32 @@ msg::ClientGet a_get() {
   msg::ClientGet get;
   get.time_left = 3s;
   return get;
+}
+
+TEST(ClientRequest, FailedConnectionsDoNotUseUpTheRetriesOfASlowLink) {
+  RequestDriver client(a_put());
+  const msg::RequestId first = client.put().id;
+  client.transfer(0, 5s);
+  client.tick(5s);
+  client.reply<msg::PutDone>(first, Answer::late);
+  for (int failures = 0; failures < 6; ++failures) {
+    if (!client.actions_.send) client.tick_to_wake();
+    ASSERT_TRUE(client.actions_.send);
+    client.no_connection(client.actions_.send->endpoint);
+    ASSERT_FALSE(client.actions_.reply);
+  }
+}
+
+TEST(ClientRequest, ATryThatTheCoordinatorCallsTooShortIsFollowedByALongerOne) {
+  RequestDriver client(a_put());
+  msg::PutDone late;
+  late.id = client.put().id;
+  late.answer = Answer::late;
+  late.detail = kTryTooShort;
+  client.tick(600ms);
+  client.reply(late);
+  client.tick_to_wake();
+  EXPECT_EQ(client.put().time_left, 1800ms);
 }
 
 TEST(ClientRequest, APostponedPutKeepsItsTimeoutAndReportsItsTrueAge) {
