@@ -409,7 +409,7 @@ can come back from a hint, a repair or an absent member. There is no grace perio
   least 16) or of its bytes (at least 64 KiB). On a full disk, or at three quarters of the keyspace's size limit, 1 % of its bytes
   is enough. Fewer wait for up to a day, or for *kv-repair-now --reclaim*.
 - Dead records slow the scans that pass them, so each pass of one is counted. They are purged when that count reaches an eighth of
-  the records there (at least 256). A replica's page counts if it has 64 dead records, or 16 and no others.
+  the records there (at least 256). A replica's page counts if it has about 64 dead records, or 32 that are half of it.
 - An expired value counts as dead within a further eighth of its ttl. It keeps its bytes until it is purged or replaced by a
   tombstone, whereas a deleted value needs no purge. *kv-node*(8), *DISK SPACE*, says when files shrink.
 - Half a minute after a restart, a kv-node begins to recount its records. Until it reaches a partition, the older records there

@@ -127,8 +127,8 @@ void Scans::begin(const Asked& asked) {
           (*dead)[partition_of(source)] += count;
           total += count;
         }
-        // A few dead records do not slow a scan, unless they fill a page and so cause another.
-        const size_t few = thresholds.purge_passed_min / (total >= bounds.records_max ? 16 : 4);
+        // A few dead records do not slow a scan, unless its pages are small.
+        const size_t few = thresholds.purge_passed_min / (2 * total >= bounds.records_max ? 8 : 4);
         if (total < few) dead->clear();
       },
       // The snapshot is held here too, so that what it keeps ends on the loop.

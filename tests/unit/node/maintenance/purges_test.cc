@@ -271,7 +271,7 @@ TEST_F(PurgesTest, FewDeadRecordsAreDueOnlyOnceScansKeepPassingThem) {
   EXPECT_EQ(status().dead.size(), 1U);
   dead_keys("k", 1000);
   EXPECT_TRUE(status().dead.empty());
-  scan("z", 20, 17);
+  scan("z", 20, 34);
   EXPECT_EQ(status().dead.size(), 1U) << "the small pages of a queue are all dead";
 }
 
