@@ -162,7 +162,7 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
   // since.
   if (is_write() && may_be_stored() && now >= deadline_ - postponed_) return give_up(now, actions);
   constexpr unsigned kLateTriesMax = 3;
-  if (now >= first_deadline_ && ++late_tries_ > kLateTriesMax) return give_up(now, actions);
+  if (now >= first_deadline_ && late_tries_ >= kLateTriesMax) return give_up(now, actions);
   // A write that surely has not been stored stays so: another try might end unheard.
   const Duration too_short = std::min(settings_.patience_min, time_used_at(deadline_) / 4);
   if (is_write() && !tries_.empty() && left < too_short && !may_be_stored())
@@ -173,6 +173,7 @@ void ClientRequest::next_try(Instant now, ClientActions* actions) {
     if (waits_for_home(endpoint, now)) return wake(actions);
     setting_.router->on_retry(message_, endpoint);
   }
+  if (now >= first_deadline_) ++late_tries_;
   setting_.router->on_sent(endpoint, now);
   ClientMessage& message = actions->send.emplace(endpoint, message_).message;
   std::visit(
@@ -412,8 +413,12 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   if (over_ || !awaited_ || tries_.back().endpoint != endpoint) return wake(actions);
   tries_.back().may_be_received = false;
   tries_.back().is_unsent = true;
-  // The limit on late tries is for those that cross a slow link.
-  if (late_tries_ > 0) --late_tries_;
+  // The limit on late tries is for those that cross a slow link. Many failed connections count
+  // all the same, because the extended deadline may be minutes away.
+  constexpr int kUncountedInRowMax = 4;
+  int unsent = 0;
+  for (const Try& each : tries_) unsent = each.is_unsent ? unsent + 1 : 0;
+  if (late_tries_ > 0 && unsent <= kUncountedInRowMax) --late_tries_;
   was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
   expect_no_answers(endpoint);
   if (tries_.back().met_old_connection) return on_disconnected(endpoint, now, actions);

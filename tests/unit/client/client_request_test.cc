@@ -80,18 +80,20 @@ msg::ClientGet a_get() {
   return get;
 }
 
-TEST(ClientRequest, FailedConnectionsDoNotUseUpTheRetriesOfASlowLink) {
+TEST(ClientRequest, AFewFailedConnectionsDoNotUseUpTheRetriesOfASlowLink) {
   RequestDriver client(a_put());
   const msg::RequestId first = client.put().id;
   client.transfer(0, 5s);
   client.tick(5s);
   client.reply<msg::PutDone>(first, Answer::late);
-  for (int failures = 0; failures < 6; ++failures) {
-    if (!client.actions_.send) client.tick_to_wake();
-    ASSERT_TRUE(client.actions_.send);
-    client.no_connection(client.actions_.send->endpoint);
-    ASSERT_FALSE(client.actions_.reply);
+  int failures = 0;
+  while (!client.actions_.reply) {
+    failures += client.actions_.send ? 1 : 0;
+    client.actions_.send ? client.no_connection(client.actions_.send->endpoint)
+                         : client.tick_to_wake();
   }
+  EXPECT_EQ(failures, 7);
+  EXPECT_LT(client.passed(), 8s);
 }
 
 TEST(ClientRequest, ATryThatTheCoordinatorCallsTooShortIsFollowedByALongerOne) {
