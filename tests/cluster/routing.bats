@@ -271,15 +271,15 @@ http_status() {
   start_hosts 3 --partitions 8
   (umask 077 && kv-access add viewer --role read >viewer.toml)
   kv-wait --settled --timeout 60s
-  configs=(client viewer) clients=()
+  configs=(client viewer) writers=()
   for client in {1..40}; do
     config=${configs[client <= 2 ? client - 1 : RANDOM % 2]}
     seq -f "$config-$client-%g"$'\tvalue' $((1 + RANDOM % 300)) | tee -a "$config.sent" |
       "${as_client[@]}" KV_CONFIG="$config.toml" kv-put --tsv --timeout 60s 2>>"$config.log" &
-    clients+=("$!")
+    writers+=("$!")
     ((RANDOM % 3)) || wait "$!" || true
   done
-  wait "${clients[@]}" || true
+  wait "${writers[@]}" || true
   grep -q denied viewer.log
   assert_equal "$(kv-scan --count --prefix viewer)" 0
   assert_equal "$(kv-scan --count)" "$(wc -l <client.sent)"
