@@ -319,7 +319,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (!may_pass(meant)) return finish(std::move(reply), actions);
   if (grace_until_) return give_up(now, actions);
   if (!awaited_) return wake(actions);
-  allow_longer_try(now, detail->starts_with(kTryTooShort));
+  allow_longer_try(now, detail->starts_with(msg::kTryTooShort));
   try_again_later(now, actions);
 }
 

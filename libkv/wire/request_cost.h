@@ -43,8 +43,5 @@ ClientReply refusal_to(const ClientMessage& request, Answer answer, std::string 
 /// The detail of *busy* begins with this if the coordinator works, but has too much to do. On the
 /// wire: never change.
 inline constexpr char kOverloaded[] = "overloaded: ";
-/// The detail of a failed put begins with this if a try with more time would do better. On the
-/// wire: never change.
-inline constexpr char kTryTooShort[] = "the put was too long on its way: ";
 
 }  // namespace kv

@@ -6,7 +6,6 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/put/put_messages.h"
-#include "libkv/wire/request_cost.h"
 
 namespace kv {
 
@@ -634,7 +633,7 @@ void PutMachine::fail(Answer if_nothing_stored, const std::string& why, const St
   const Answer answer = may_be_stored() ? Answer::unknown : if_nothing_stored;
   const bool needs_more_time =
       is_extended() && (answer == Answer::late || answer == Answer::unknown);
-  reply(answer, needs_more_time ? kTryTooShort + why : why, step);
+  reply(answer, needs_more_time ? msg::kTryTooShort + why : why, step);
 }
 
 void PutMachine::reply(Answer answer, std::string detail, const Step& step) {

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/wire/request_cost.h"
-
 namespace kv {
 namespace {
 
@@ -101,7 +99,7 @@ TEST(ClientRequest, ATryThatTheCoordinatorCallsTooShortIsFollowedByALongerOne) {
   msg::PutDone late;
   late.id = client.put().id;
   late.answer = Answer::late;
-  late.detail = kTryTooShort;
+  late.detail = msg::kTryTooShort;
   client.tick(600ms);
   client.reply(late);
   client.tick_to_wake();

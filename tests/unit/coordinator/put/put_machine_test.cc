@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/wire/request_cost.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -344,7 +343,7 @@ TEST_F(RepeatedMintTest, ALateTryCoversNothingAndAsksForMoreTime) {
   machine_->on_answer(answer_, at_, &next());
   EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
   ASSERT_TRUE(actions_.reply);
-  EXPECT_TRUE(std::get<msg::PutDone>(*actions_.reply).detail.starts_with(kTryTooShort));
+  EXPECT_TRUE(std::get<msg::PutDone>(*actions_.reply).detail.starts_with(msg::kTryTooShort));
 }
 
 /// A plain delete or put whose client lost its connection, and tried again at another coordinator.
