@@ -27,10 +27,15 @@ start_clients() {
   clients=$!
 }
 
-# await_commands COUNT: waits until so many more commands have succeeded. It fails if the checker has found a fault.
+# await_commands COUNT: waits until so many more commands have succeeded. It fails if the checker has found a fault,
+# or if the clients stall. The limit is for each hundred commands, because their rate depends on the machine's load.
 await_commands() {
-  local wanted=$(($(wc -l <progress) + $1))
-  await 120 eval "[[ -e stop ]] || ((\$(wc -l <progress) >= $wanted))"
+  local wanted left
+  wanted=$(wc -l <progress)
+  for ((left = $1; left > 0; left -= 100)); do
+    wanted=$((wanted + 100))
+    await 120 eval "[[ -e stop ]] || ((\$(wc -l <progress) >= $wanted))"
+  done
   [[ ! -e stop ]] || wait "$clients"
 }
 
