@@ -39,7 +39,8 @@ struct EngineOptions {
   /// When nothing has been written for so long, what is there is tidied.
   Duration idle_after = 5s;
   /// Keys that begin with the same bytes, so many, belong together (a partition): tables are cut
-  /// between groups where that costs little. 0: there are no groups.
+  /// between groups where that costs little, and blocks where the first byte changes. 0: there are
+  /// no groups.
   size_t group_prefix_bytes = 0;
 };
 

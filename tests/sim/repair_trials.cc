@@ -234,18 +234,6 @@ bool RepairTrials::rot_at_two_members(Random random) {
     });
   };
   bool is_mended = comes_true(8 * kRepairLimit, are_whole);
-  for (size_t i = 0; i < damage.size() && !is_mended; ++i) {
-    // A block that also holds hints or marks needs an empty directory, as kv-status advises.
-    SimMember& member = *members[(first + i) % members.size()];
-    const KeyRange own = space_range(Space::own);
-    if (member.replica()->not_mended().empty() || damage[i].empty() ||
-        damage[i].back().to <= own.to)
-      continue;
-    member.wipe();
-    if (!member.start_all()) return violated(member, "unmended: it does not start empty");
-    damage[i] = {own};
-    is_mended = comes_true(4 * kRepairLimit, are_whole);
-  }
   if (!is_mended && overlap(damage[0], damage[1])) {
     cluster_.trace().info("loss_accepted", {});
     accept_losses();

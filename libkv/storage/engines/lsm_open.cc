@@ -76,7 +76,7 @@ class LsmOpener {
     parts_.table_directory = std::make_shared<TableDirectory>(
         environment_.files, environment_.clock, parts_.directory,
         TableOptions{options.block_bytes, options.bloom_bits_per_key, Compression::lz4,
-                     options.section_blocks},
+                     options.section_blocks, options.group_prefix_bytes > 0},
         next_number, options.last_level_compression);
     return {};
   }

@@ -33,8 +33,10 @@ SstableWriter::SstableWriter(std::unique_ptr<File> file, const TableOptions& opt
 Status SstableWriter::add(const Entry& entry) {
   KV_ASSERT(empty() ||
             compare_entries(info_.last_key, last_sequence_, entry.key, entry.sequence) < 0);
-  if (entry.value.size() >= thresholds.table_large_value_bytes && !data_.empty())
-    KV_TRY(end_data_block());
+  const bool begins_block =
+      entry.value.size() >= thresholds.table_large_value_bytes ||
+      (options_.splits_by_first_byte && !info_.last_key.starts_with(entry.key.substr(0, 1)));
+  if (begins_block && !data_.empty()) KV_TRY(end_data_block());
   if (empty()) info_.first_key = entry.key;
   // Of a key whose versions lie in several sections, each section's filter has it.
   const bool is_first = section_keys_ == 0 && !KV_PLANTED(section_without_its_key);

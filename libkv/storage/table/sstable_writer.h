@@ -19,6 +19,8 @@ struct TableOptions {
   uint32_t bloom_bits_per_key = 10;
   Compression compression = Compression::lz4;  ///< Of data: the densest that is tried.
   uint32_t section_blocks = 256;  ///< Less where the section would be too large all the same.
+  /// Keys with different first bytes share no data block, so a bad block damages one kind of row.
+  bool splits_by_first_byte = false;
 };
 
 class SstableWriter {

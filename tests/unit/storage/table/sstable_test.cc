@@ -197,6 +197,19 @@ TEST_F(SstableTest, ATopIndexIsBounded) {
   EXPECT_EQ((*reader)->sections(), info_.entries);
 }
 
+TEST_F(SstableTest, ABadBlockSparesKeysWithAnotherFirstByte) {
+  info_.number = 12;
+  SstableWriter writer(*files_.open(kPath, OpenMode::write_new), {.splits_by_first_byte = true},
+                       info_);
+  for (const char* name : {"a1", "a2", "b1"})
+    ASSERT_TRUE(writer.add({name, 1, EntryKind::value, "v"}));
+  info_ = *writer.finish();
+  disk_.rot(kPath, 3);
+  const auto reader = *open();
+  EXPECT_FALSE(find(*reader, "a2", 1, ReadMode::bypass_cache));
+  EXPECT_TRUE(find(*reader, "b1", 1, ReadMode::bypass_cache));
+}
+
 TEST_F(SstableTest, PassesOverADamagedSection) {
   write(kManyKeys);
   const auto reader = *open();
