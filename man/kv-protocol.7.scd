@@ -151,7 +151,8 @@ every member that is not dead has reported it.
 	If _until_ does not apply, a put's _fallback\_until_ does, unless it is 0. Its clock is _fallback\_clock_. If that is 0, it counts from
 	the end of the ZMTP handshake, so a client can set it before it knows the coordinator's clock. That form applies only over TCP.
 	For slow links, _extension_ postpones this deadline for a put that has used half of its time on its way. In an ap keyspace,
-	that put is _late_ unless the replicas confirm that no retry of it has reached a write quorum. If _detail_ begins with
+	that put is _late_ unless the replicas confirm that no retry of it has reached a write quorum. Set _follows\_extension_ in all
+	later tries, so that they learn from a quorum how long that one may still be applied. If _detail_ begins with
 	"the put was too long on its way: ", retry with more time.
 
 	If the coordinator was paused for over 200 ms, a put or transaction whose _until_ does not apply counts as sent when the pause began.
@@ -268,7 +269,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
                   made_in list of ballot, has_all_rounds bool, queued duration,
                   timeout duration, fallback_until duration, fallback_clock u64,
-                  extension duration}
+                  extension duration, follows_extension bool}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64],
@@ -683,8 +684,8 @@ Coordinators and kv-repairs exchange these with kv-nodes:
                   refilling list of u32 {, record_bytes u64, outlined bool, unjudged list of u32}
 41 Owe            id, epoch, partitions list of partition, members list of u16
 42 FindPut        id, epoch, time_left, keyspace, key, put putid, attempt u32,
-                  earlier_left duration, begun moment
-43 PutFound       id, answer, epoch, known u8, record, round
+                  earlier_left duration, begun moment {, extended_left duration}
+43 PutFound       id, answer, epoch, known u8, record, round {, extended_left duration}
 44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record {, parent ballot,
                   oldest_in_doubt ballot, settles bool}
 45 RegisterTold   id, answer, epoch, time u64, record, round {, ancestors list of ballot,

@@ -323,8 +323,10 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
   if (const Status reached = link.reach(); !reached)
     return cannot_connect(number, to.endpoint, reached.error());
   adapt_deadline(to.endpoint, &to.message);
-  if (const auto* put = std::get_if<msg::ClientPut>(&to.message)) {
+  if (auto* put = std::get_if<msg::ClientPut>(&to.message)) {
     Request& request = requests_.at(number);
+    put->follows_extension = request.has_extended_try;
+    if (put->extension > Duration::zero()) request.has_extended_try = true;
     request.last_endpoint = to.endpoint;
     if (put->clock == 0 || !router_.knows_clock(to.endpoint))
       request.tries_without_deadline.push_back({to.endpoint, requests_.next_number()});

@@ -172,6 +172,7 @@ class Client {
     std::optional<AdmissionQueue::Ticket> ticket;
     size_t bytes = 0;
     bool is_watch = false;
+    bool has_extended_try = false;
     size_t last_endpoint = 0;  ///< Only set for puts, like the next field.
     InlineVector<SentTry, 1> tries_without_deadline;
   };

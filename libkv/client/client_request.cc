@@ -418,7 +418,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   constexpr int kUncountedInRowMax = 4;
   int unsent = 0;
   for (const Try& each : tries_) unsent = each.is_unsent ? unsent + 1 : 0;
-  if (late_tries_ > 0 && unsent <= kUncountedInRowMax) --late_tries_;
+  if (late_tries_ > 0 && (unsent <= kUncountedInRowMax || untried_endpoint())) --late_tries_;
   was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
   expect_no_answers(endpoint);
   if (tries_.back().met_old_connection) return on_disconnected(endpoint, now, actions);

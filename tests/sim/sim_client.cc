@@ -317,6 +317,7 @@ void SimClient::perform(ClientActions actions, Instant now) {
       put->fallback_until = put->until;
       put->fallback_clock = std::exchange(put->clock, 0);
       put->extension = options_.extension;
+      put->follows_extension = put->try_number > 0;
     }
     if (routing_.send(send.endpoint, send.message, now)) return;
     actions = {};

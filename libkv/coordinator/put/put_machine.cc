@@ -281,6 +281,7 @@ void PutMachine::search(const Step& step) {
   terms.request = &request_;
   terms.attempt = last_number();
   terms.strict = strict_;
+  terms.is_extended = is_extended();
   terms.begun = begun_;
   terms.earlier_over = earlier_over_;
   for (const MintAttempt& attempt : attempts_)
@@ -310,6 +311,7 @@ void PutMachine::look_at_search(const Step& step) {
   if (search_->newer_epoch() && !finished_) next_plan_.want(*search_->newer_epoch(), step);
   if (replied_ || next_plan_.is_awaited()) return;
   dead_slots_ = search_->dead_slots();
+  earlier_over_ = std::max(earlier_over_, search_->extended_until());
   const PutSearch::Verdict verdict = search_->verdict(step.now());
   if (may_be_overtaken_) {
     if (!rules_out_later_try()) {
@@ -318,6 +320,12 @@ void PutMachine::look_at_search(const Step& step) {
     }
     may_be_overtaken_ = false;
     if (!try_in_doubt_) return mint_next(step);
+  }
+  if (request_.follows_extension && try_in_doubt_ && !strict_ &&
+      search_->may_miss_extension(rule_.needed())) {
+    if (verdict != PutSearch::Verdict::in_doubt) return;
+    last_refusal_ = search_->doubt();
+    return fail_short(step);
   }
   switch (verdict) {
     case PutSearch::Verdict::open:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/quorum.h"
 
@@ -44,6 +45,7 @@ void PutSearch::ask_silent(const Step& step) {
     find.put = terms_.request->put;
     find.attempt = terms_.attempt;
     find.earlier_left = step.until(terms_.earlier_over);
+    if (terms_.is_extended) find.extended_left = step.until(terms_.deadline);
     if (candidate.clock.is_known()) find.begun = candidate.clock.moment(terms_.begun, step.now());
     patience = std::max(patience, candidate.patience);
     step.send(place.member, std::move(find));
@@ -62,6 +64,10 @@ bool PutSearch::on_found(const msg::PutFound& found, const Step& step) {
     if (place.word != Word::none) return true;
     step.note_answered(place.member, place.sent, false);
     place.word = take(found);
+    if (found.extended_left > Duration::zero()) {
+      const Duration left = std::min(found.extended_left, limits::request_timeout_max);
+      extended_until_ = std::max(extended_until_, step.now() + left);
+    }
     if (place.word != Word::none) place.end_wait();
     if (count(Word::none) == 0) due_.reset();
     return true;

@@ -7,9 +7,11 @@
 //     are silent and given up           ─▶ in doubt
 //
 // Silent places are asked again, after ever longer times. A sloppy put is minted again when it is
-// in doubt, so its search also waits until the earlier attempts' time is over. Pure.
+// in doubt, so its search also waits until the earlier attempts' time is over. A try that came late
+// runs for longer than its client knows. Its search tells the places, which tell later ones. Pure.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +30,7 @@ class PutSearch {
     const msg::ClientPut* request = nullptr;  ///< The same.
     Attempt attempt = 0;                      ///< The highest that may have been made.
     bool strict = false;                      ///< Then fallbacks have nothing.
+    bool is_extended = false;                 ///< The try came late (ClientPut::extension).
     Instant begun{};                          ///< The put's first try.
     Instant earlier_over{};                   ///< No earlier attempt is made after this.
     Instant deadline{};
@@ -50,6 +53,8 @@ class PutSearch {
   /// The put's record, merged from all members that had it so far.
   const Record& record() const { return record_; }
   Round round() const { return round_; }
+  /// The places know of an extended try that may mint until then.
+  Instant extended_until() const { return extended_until_; }
   /// A replica that plans by a newer map.
   std::optional<Epoch> newer_epoch() const { return newer_epoch_; }
   /// `member 2 does not say whether it has the put`, of the first such; empty if there is none.
@@ -58,6 +63,11 @@ class PutSearch {
   bool has_said_no(MemberNumber member) const;
   /// Counts the members that have not said no.
   size_t may_have_it() const { return places_.size() - count(Word::no); }
+  /// Returns true if a try may mint beyond extended_until(). All places but fewer than `quorum`
+  /// have noted such a try, so `quorum` places that have forgotten nothing rule it out.
+  bool may_miss_extension(size_t quorum) const {
+    return count(Word::none) > 0 && count(Word::no) + count(Word::yes) < quorum;
+  }
   /// The members that have not answered.
   std::vector<MemberNumber> silent() const;
   /// Counts the slots whose reader is dead: by the map for good, or as a process of this host.
@@ -77,7 +87,9 @@ class PutSearch {
   size_t count(Word word) const;
   bool is_awaiting() const;
   bool has_patience() const;
-  Instant earliest_doubt() const { return terms_.strict ? Instant() : terms_.earlier_over; }
+  Instant earliest_doubt() const {
+    return terms_.strict ? Instant() : std::max(terms_.earlier_over, extended_until_);
+  }
 
   const Terms terms_;
   std::vector<Place> places_;
@@ -85,6 +97,7 @@ class PutSearch {
   std::optional<Instant> due_;
   Record record_;
   Round round_ = 0;
+  Instant extended_until_{};
   std::optional<Epoch> newer_epoch_;
 };
 

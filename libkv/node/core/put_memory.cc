@@ -82,6 +82,16 @@ bool PutMemory::refuse(uint64_t mark, Attempt attempt, Instant until) {
   return true;
 }
 
+Instant PutMemory::note_extension(uint64_t mark, uint32_t try_number, Instant until) {
+  const auto found = refused_.find(mark);
+  if (found == refused_.end()) return {};
+  Refused& put = found->second;
+  if (std::exchange(put.last_try, try_number) != try_number)
+    put.other_tries_until = std::max(put.other_tries_until, std::exchange(put.last_try_until, {}));
+  put.last_try_until = std::max(put.last_try_until, until);
+  return put.other_tries_until;
+}
+
 bool PutMemory::refuses(uint64_t mark, Attempt attempt) const {
   const auto found = refused_.find(mark);
   return found != refused_.end() && attempt <= found->second.attempt;

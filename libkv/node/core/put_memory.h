@@ -62,6 +62,9 @@ class PutMemory {
   /// too many to note.
   bool refuse(uint64_t mark, Attempt attempt, Instant until);
   bool refuses(uint64_t mark, Attempt attempt) const;
+  /// Notes that this try of the put is extended, and may mint until then. Returns the latest such
+  /// moment of the other tries. The note is kept as long as the put's refusal.
+  Instant note_extension(uint64_t mark, uint32_t try_number, Instant until);
 
  private:
   void forget_refused(Instant now);
@@ -73,6 +76,8 @@ class PutMemory {
   struct Refused {
     Attempt attempt = 0;
     Instant until{};
+    uint32_t last_try = 0;  // The one that was noted last.
+    Instant last_try_until{}, other_tries_until{};
   };
   std::unordered_map<uint64_t, Refused> refused_;           // Never iterated.
   std::set<std::pair<Instant, uint64_t>> refused_by_time_;  // Their marks.

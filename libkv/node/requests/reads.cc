@@ -8,6 +8,7 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
+#include "libkv/protocol/messages/client_messages.h"
 
 namespace kv {
 
@@ -22,6 +23,8 @@ struct Reads::ReadStep {
   Record record;
   Round round = 0;
   std::unique_ptr<const msg::FindPut> search;  // What it is for, if not for a Read.
+  Instant extended_until{};                    // Of the put's other tries.
+  bool is_overtaken = false;
 };
 
 struct Reads::FetchStep {
@@ -223,7 +226,10 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
 // The refusal comes first: else an attempt could be made between the look and the answer.
 void Reads::on(Asker asker, const msg::FindPut& request, Instant deadline) {
   const uint64_t mark = mark_of_put(request.keyspace, request.key.view(), request.put);
-  const Instant until = core_.now() + std::min(request.earlier_left, limits::request_timeout_max);
+  const auto end_of = [now = core_.now()](Duration left) {
+    return now + std::min(left, limits::request_timeout_max);
+  };
+  const Instant until = end_of(std::max(request.earlier_left, request.extended_left));
   const bool refuses =
       KV_PLANTED(forget_refusals) || core_.puts.refuse(mark, request.attempt, until);
   auto step = std::make_shared<ReadStep>();
@@ -235,6 +241,12 @@ void Reads::on(Asker asker, const msg::FindPut& request, Instant deadline) {
   step->request.keyspace = request.keyspace;
   step->request.key = request.key;
   if (!refuses) return tell_found(*step, Answer::busy);
+  // A later try that has searched here does not know of this extension, and may succeed any moment.
+  step->is_overtaken =
+      request.extended_left > Duration::zero() && core_.puts.refuses(mark, request.attempt + 1);
+  step->extended_until =
+      core_.puts.note_extension(mark, request.attempt / msg::kAttemptsPerTry,
+                                step->is_overtaken ? Instant() : end_of(request.extended_left));
   begin_read(step);
 }
 
@@ -250,12 +262,13 @@ void Reads::tell_found(const ReadStep& step, Answer answer) {
   const bool was_dropped = core_.puts.has_dropped(mark) && !KV_PLANTED(forget_dropped);
   const auto begun = core_.instant_of(search.begun);
   const bool would_know = begun && *begun >= core_.remembers_since(step.placed.partition);
+  found.extended_left = std::max(step.extended_until - core_.now(), Duration::zero());
   // A fallback that has handed the put's hint over has nothing of it to show.
   if (knows_put(record, search.put) || (was_dropped && step.placed.standing.holds_own())) {
     found.known = msg::PutKnown::yes;
     found.record = record;
     found.round = step.round;
-  } else if ((would_know && !was_dropped) || KV_PLANTED(always_sure)) {
+  } else if ((would_know && !was_dropped && !step.is_overtaken) || KV_PLANTED(always_sure)) {
     found.known = msg::PutKnown::no;
   }
   core_.answers.answer(step.asker, found);

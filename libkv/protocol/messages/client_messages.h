@@ -105,9 +105,10 @@ struct ClientPut {
   /// A slow link may deliver the put this much after `fallback_until`. Its client may have retried
   /// it by then, so the replicas are first asked for it. A coordinator clears this if it is unused.
   Duration extension{};
+  bool follows_extension = false;  ///< An earlier try was sent with an extension.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
-            ae, af, ag, ah)
-  static constexpr size_t kLaterFields = 19;
+            ae, af, ag, ah, ai)
+  static constexpr size_t kLaterFields = 20;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 /// The detail of a failed put begins with this if a try with more time would do better. On the

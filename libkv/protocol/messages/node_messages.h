@@ -147,7 +147,10 @@ struct FindPut {
   Attempt attempt = 0;
   Duration earlier_left{};  ///< Earlier attempts may still arrive for so long.
   NodeTime begun;           ///< A moment before the put's first try.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  /// If not 0, this try has outlasted the time that its client gave it, and may mint for so long.
+  Duration extended_left{};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// On the wire: never change.
@@ -164,7 +167,9 @@ struct PutFound {
   PutKnown known = PutKnown::cannot_tell;
   Record record;  ///< If it is known: the whole record here.
   Round round = 0;
-  KV_FIELDS(a, b, c, d, e, f)
+  Duration extended_left{};  ///< What remains of the `extended_left` of other tries.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// Read a record; a fallback answers with the hint it holds. Answered by ReadDone.

@@ -90,7 +90,7 @@ TEST(ClientRequest, AFewFailedConnectionsDoNotUseUpTheRetriesOfASlowLink) {
     client.actions_.send ? client.no_connection(client.actions_.send->endpoint)
                          : client.tick_to_wake();
   }
-  EXPECT_EQ(failures, 7);
+  EXPECT_EQ(failures, 10);
   EXPECT_LT(client.passed(), 8s);
 }
 

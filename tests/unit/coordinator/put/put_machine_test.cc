@@ -332,6 +332,7 @@ TEST_F(RepeatedMintTest, ATryThatALaterOneHasOvertakenCoversNothing) {
 TEST_F(RepeatedMintTest, ALateTryCoversNothingAndAsksForMoreTime) {
   put_.extension = 50s;
   begin();
+  EXPECT_EQ(take<msg::FindPut>().extended_left, take<msg::FindPut>().time_left);
   const auto asked = actions_.to_nodes;
   msg::PutFound no;
   no.known = msg::PutKnown::no;
@@ -413,6 +414,49 @@ TEST_F(RetriedWriteTest, ADeleteIsAcknowledgedOnlyOnceTheEarlierTryCanCoverNoMor
   at_.now = earlier_over;
   machine_->on_tick(at_, &next());
   EXPECT_EQ(answer(), Answer::ok);
+}
+
+/// A sloppy retry whose third replica is silent, and may still get the mint of an extended try.
+class RetryAfterExtensionTest : public RetriedWriteTest {
+ protected:
+  /// Returns after what time the retry mints, or nothing if it fails instead.
+  std::optional<Duration> time_to_mint(msg::PutKnown second, Duration extended_left) {
+    ring_.map.keyspaces[0].strict = false;
+    ++ring_.map.epoch;
+    routing_.on_view(ring_.publish());
+    put_.time_left = 20s;
+    begin_retry();
+    const Instant begun = at_.now;
+    const auto asked = actions_.to_nodes;
+    for (size_t i = 0; i < 2; ++i) {
+      msg::PutFound found;
+      found.id = std::get<msg::FindPut>(asked.at(i).message).id;
+      found.known = i == 0 ? msg::PutKnown::no : second;
+      found.extended_left = extended_left;
+      machine_->on_answer(found, at_, &next());
+    }
+    const auto is_mint = [](const ToNode& to) {
+      return std::holds_alternative<msg::Mint>(to.message);
+    };
+    while (std::ranges::none_of(actions_.to_nodes, is_mint)) {
+      if (actions_.reply) return std::nullopt;
+      at_.now = *actions_.wake_at;
+      machine_->on_tick(at_, &next());
+    }
+    return at_.now - begun;
+  }
+};
+
+TEST_F(RetryAfterExtensionTest, WaitsForTheTimeThatTheReplicasReport) {
+  put_.follows_extension = true;
+  EXPECT_LT(time_to_mint(msg::PutKnown::no, 0s).value(), 18s);
+  EXPECT_GE(time_to_mint(msg::PutKnown::no, 18s).value(), 18s);
+}
+
+TEST_F(RetryAfterExtensionTest, FailsIfAReplicaMayHaveForgottenThatTime) {
+  EXPECT_TRUE(time_to_mint(msg::PutKnown::cannot_tell, 0s));
+  put_.follows_extension = true;
+  EXPECT_FALSE(time_to_mint(msg::PutKnown::cannot_tell, 0s));
 }
 
 TEST_F(RetriedWriteTest, APutWaitsOnlyWhileALiveReplicaLacksIt) {

@@ -23,10 +23,35 @@ class FindPutTest : public ReplicaTest {
     find.put = mint.put;
     find.attempt = attempt;
     find.begun = begun;
+    find.extended_left = std::exchange(extended_left_, {});
     replica->on({find.id}, find);
     return answers.all<msg::PutFound>().empty() ? msg::PutFound{} : answers.last<msg::PutFound>();
   }
+
+  Duration extended_left_{};  // Of the next search.
 };
+
+TEST_F(FindPutTest, ARetryLearnsHowLongAnExtendedTryMayMint) {
+  open();
+  const msg::Mint put = mint_of("k", "v");
+  extended_left_ = 3s;
+  const msg::PutFound first = find(put, 10ms, 0);
+  EXPECT_EQ(first.known, msg::PutKnown::no);
+  extended_left_ = 3s;
+  EXPECT_EQ(find(put, 10ms, 1).extended_left, 0s) << "a try must not wait for itself";
+  EXPECT_EQ(find(put, 1s, 16).extended_left, 2s);
+  EXPECT_EQ(find(put, 1s, 32).extended_left, 1s);
+  EXPECT_EQ(find(put, 2s, 48).extended_left, 0s);
+}
+
+TEST_F(FindPutTest, AnExtendedTryIsNotConfirmedOnceARetryHasSearched) {
+  open();
+  const msg::Mint put = mint_of("k", "v");
+  EXPECT_EQ(find(put, 10ms, 16).known, msg::PutKnown::no);
+  extended_left_ = 3s;
+  EXPECT_EQ(find(put, 10ms, 0).known, msg::PutKnown::cannot_tell);
+  EXPECT_EQ(find(put, 10ms, 32).extended_left, 0s);
+}
 
 TEST_F(FindPutTest, OneThatLivesIsShown) {
   open();
