@@ -74,7 +74,7 @@ them choose keys uniformly.
 
 *--connections* _N_
 	The connections of each thread, at most 1000 and one for each client; *ulimit -Hn* must allow them all. With routing, each
-	stands for one to every member. Clients that share a connection batch their requests, which is much cheaper. Default: 1.
+	stands for up to one to every member. Clients that share a connection batch their requests, which is much cheaper. Default: 1.
 
 *--seconds* _S_
 	How long to start new operations. Default: 10, and no limit for *load*.

@@ -8,6 +8,8 @@ namespace kv {
 void ClientPool::add(ClientOptions options, uint64_t seed) {
   if (!routing_) routing_ = std::make_shared<LoadSpread::Shared>(seed);
   options.routing.shared = routing_;
+  options.routing.is_follower = !clients_.empty();
+  if (options.routing.is_follower) options.routing.connections_min = 1;
   clients_.emplace_back(std::move(options), clock_, seed);
 }
 

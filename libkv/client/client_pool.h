@@ -1,5 +1,6 @@
 // Several clients in one thread, each with its own connections. One poll waits for all of them.
-// With routing, they prefer the same coordinators.
+// With routing, they prefer the same coordinators. The first one watches the members' load, so give
+// it its share of the requests.
 //
 // Not thread-safe.
 #pragma once

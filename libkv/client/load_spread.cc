@@ -112,6 +112,13 @@ std::optional<size_t> LoadSpread::choose(const Route& route, Instant now) {
   return target->member;
 }
 
+std::optional<size_t> LoadSpread::favourite(const Route& route, Instant now) const {
+  if (route.replicas.empty() || order_for(route, now) != Order::ranks) return std::nullopt;
+  const size_t best =
+      *std::ranges::min_element(route.replicas, {}, [this](size_t each) { return rank_of(each); });
+  return is_slow(best, now) ? std::nullopt : std::optional(best);
+}
+
 void LoadSpread::on_get_done(size_t member, size_t bytes, Duration latency, Instant now) {
   note_load(shared_->in_flight, bytes, now);
   if (now < shared_->spreads_until)
@@ -147,11 +154,13 @@ bool LoadSpread::is_bottleneck(size_t member, Instant now) const {
 }
 
 void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
-  constexpr Duration kDelayMax = 5ms, kSaturationKept = 2s;
+  constexpr Duration kSaturationKept = 2s;
+  // A probe that only waits behind the client's own batch shows no bottleneck.
+  const Duration delay_max = now < shared_->batches_until ? 50ms : 5ms;
   MemberRanking::Member& ranked = *members_[member].ranked;
   if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
   if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
-  ranked.delayed_probes = delay > kDelayMax ? ranked.delayed_probes + 1 : 0;
+  ranked.delayed_probes = delay > delay_max ? ranked.delayed_probes + 1 : 0;
   if (!is_bottleneck(member, now) || is_slow(member, now)) return;
   // Spreading also shows whether the member is slower than the others. It gains nothing if other
   // clients keep all members busy.

@@ -73,6 +73,8 @@ class LoadSpread {
   }
   /// Returns a replica if one is a target, or else another target. Counts the request.
   std::optional<size_t> choose(const Route& route, Instant now);
+  /// Returns the replica that would get all such requests if it were a target, if there is one.
+  std::optional<size_t> favourite(const Route& route, Instant now) const;
   /// The member has served a get or put with a value of this size at the first try.
   void on_get_done(size_t member, size_t bytes, Duration latency, Instant now);
   void on_put_done(size_t member, size_t bytes, Duration latency, Instant now);

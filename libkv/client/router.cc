@@ -212,7 +212,16 @@ size_t Router::choose(const ClientMessage& request, Pin* pin, Instant now) {
 }
 
 void Router::note_demand(const Route& route, Instant now) {
+  std::optional<size_t> only = settings_.is_follower ? spread_.favourite(route, now) : std::nullopt;
+  if (only) {
+    const Member& member = members_[*only];
+    const bool is_confirmed = member.coordinator && is_home(*member.coordinator);
+    if (is_confirmed ? !is_healthy(*member.coordinator, now)
+                     : member.next_connect.pause > Duration::zero())
+      only.reset();
+  }
   for (const size_t position : route.replicas) {
+    if (only && position != *only) continue;
     Member& member = members_[position];
     if (++member.demand != settings_.demand_min) continue;
     member.needed_until = now + settings_.needed_for;
@@ -449,7 +458,7 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
     if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
       connection.next_probe = {now + settings_.probe_interval};
     const std::optional<size_t> position = position_of(routes.member);
-    if (position && is_home(coordinator))
+    if (position && is_home(coordinator) && !settings_.is_follower)
       spread_.on_report(*position, routes, now - asked - connection.round_trip, now);
     if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
     if (is_home(coordinator)) home_round_trip_ = std::min(home_round_trip_, now - asked);
@@ -533,8 +542,8 @@ void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
   const bool is_behind = is_home(coordinator) && connection.epoch < table_epoch_ &&
                          connection.next_probe.pause == Duration::zero();
   const std::optional<size_t> position = position_of(connection.member);
-  const bool is_report_due =
-      position && !connection.probed_at && spread_.take_due_report(*position, now);
+  const bool is_report_due = position && !connection.probed_at && !settings_.is_follower &&
+                             spread_.take_due_report(*position, now);
   if (is_late || is_behind || is_report_due || now >= connection.next_probe.until)
     probe(coordinator, false, now, actions);
   if (is_late) next_tick_ = std::min(next_tick_, now + patience);

@@ -58,6 +58,9 @@ struct RouterSettings {
   Duration probe_interval = 5s;  ///< Keeps a coordinator's clock, epoch and health up to date.
   Duration silence = 200ms;      ///< The waits for replies and probes derive from this.
   std::shared_ptr<LoadSpread::Shared> shared = nullptr;  ///< If null, the router has its own.
+  /// Another router with the same `shared` watches the members' load. This one connects only to
+  /// those that it sends to.
+  bool is_follower = false;
 };
 
 struct RouterActions {

@@ -57,7 +57,7 @@ class Bencher {
     for (;;) {
       write_back();
       const Duration wait = begin_operations(clock_.now());
-      if (connections_.in_flight() == 0 && over_) break;
+      if (over_ && connections_.in_flight() == 0) break;
       connections_.turn(std::min<Duration>(wait, 50ms));
     }
     figures_.took = last_done_ - begin_;

@@ -317,6 +317,43 @@ TEST(Router, ABatchIsSpreadWhileItsCoordinatorIsSaturated) {
   EXPECT_EQ(client.load().size(), 1U) << "other clients do";
 }
 
+TEST(Router, AFollowerConnectsOnlyToTheMembersThatItSendsTo) {
+  for (uint64_t seed = 0; seed < 12; ++seed) {
+    const auto shared = std::make_shared<LoadSpread::Shared>(seed);
+    RoutedClient client(
+        routed_map(3),
+        {.enabled = true, .connections_min = 1, .shared = shared, .is_follower = true});
+    client.waiting = 0;
+    client.load();
+    const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+    EXPECT_EQ(client.open.size(), favourite == 1 ? 1U : 2U);
+    if (seed % 2 == 0) {
+      shared->spreads_until = client.now + 1h;
+      EXPECT_EQ(client.load().size(), 3U);
+    } else {
+      client.frozen.insert(favourite);
+      EXPECT_FALSE(client.load().contains(0));
+      client.setbacks = 0;
+      client.load();
+      EXPECT_EQ(client.setbacks, 0U);
+    }
+  }
+}
+
+TEST(Router, AProbeThatWaitsBehindTheClientsOwnBatchDoesNotSpreadIt) {
+  for (const Duration delay : {Duration(20ms), Duration(80ms)}) {
+    RoutedClient client(routed_map(3));
+    client.waiting = 60;
+    client.load();
+    const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+    client.alter = [&](msg::Routes& routes) {
+      if (routes.member == favourite) routes.id -= static_cast<uint64_t>(delay.count());
+    };
+    client.load(10'000);
+    EXPECT_EQ(client.load().size(), delay == 20ms ? 1U : 3U);
+  }
+}
+
 TEST(Router, BusyClientsLoadAllMembersEvenlyWithinTenSeconds) {
   for (unsigned seed = 0; seed < 12; ++seed) {
     const unsigned members = seed % 2 == 0 ? 12 : 3;
