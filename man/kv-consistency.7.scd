@@ -52,8 +52,9 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 	  keyspace, where the repeated put has a new timestamp.
 	- In an ap keyspace, an attempt that arrives after its deadline is refused ("Deadlines" in *kv-protocol*(7)). Over a slow link,
 	  or with a value over 16 KiB on a new connection, it may be 50 seconds later if the replicas confirm that no retry has succeeded.
-	  A retry learns from W replicas how long it must wait for that attempt. If fewer can tell, and one is silent, it ends as
-	  *unknown*. With a client or member before 0.6.0, an attempt from another host may have no deadline.
+	  A sloppy retry learns from W replicas or fallbacks how long it must wait for that attempt. If fewer can tell, and one is
+	  silent, it ends as *unknown*. With a client or member before 0.6.0, an attempt from another host may have no deadline, and
+	  a retry may not wait for it.
 
 *Corruption is detected*
 	A replica that reads a bad checksum counts as not having answered. Damage never appears as an old value or a missing key. If

@@ -685,7 +685,8 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 41 Owe            id, epoch, partitions list of partition, members list of u16
 42 FindPut        id, epoch, time_left, keyspace, key, put putid, attempt u32,
                   earlier_left duration, begun moment {, extended_left duration}
-43 PutFound       id, answer, epoch, known u8, record, round {, extended_left duration}
+43 PutFound       id, answer, epoch, known u8, record, round {, extended_left duration,
+                  may_have_forgotten bool}
 44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record {, parent ballot,
                   oldest_in_doubt ballot, settles bool}
 45 RegisterTold   id, answer, epoch, time u64, record, round {, ancestors list of ballot,

@@ -323,9 +323,9 @@ void PutMachine::look_at_search(const Step& step) {
   }
   if (request_.follows_extension && try_in_doubt_ && !strict_ &&
       search_->may_miss_extension(rule_.needed())) {
-    if (verdict != PutSearch::Verdict::in_doubt) return;
-    last_refusal_ = search_->doubt();
-    return fail_short(step);
+    if (verdict != PutSearch::Verdict::open) last_refusal_ = search_->doubt();
+    if (verdict == PutSearch::Verdict::in_doubt) fail_short(step);
+    return;
   }
   switch (verdict) {
     case PutSearch::Verdict::open:

@@ -64,6 +64,8 @@ bool PutSearch::on_found(const msg::PutFound& found, const Step& step) {
     if (place.word != Word::none) return true;
     step.note_answered(place.member, place.sent, false);
     place.word = take(found);
+    if ((place.word == Word::no || place.word == Word::yes) && !found.may_have_forgotten)
+      ++witnesses_;
     if (found.extended_left > Duration::zero()) {
       const Duration left = std::min(found.extended_left, limits::request_timeout_max);
       extended_until_ = std::max(extended_until_, step.now() + left);

@@ -66,7 +66,7 @@ class PutSearch {
   /// Returns true if a try may mint beyond extended_until(). All places but fewer than `quorum`
   /// have noted such a try, so `quorum` places that have forgotten nothing rule it out.
   bool may_miss_extension(size_t quorum) const {
-    return count(Word::none) > 0 && count(Word::no) + count(Word::yes) < quorum;
+    return count(Word::none) > 0 && witnesses_ < quorum;
   }
   /// The members that have not answered.
   std::vector<MemberNumber> silent() const;
@@ -98,6 +98,7 @@ class PutSearch {
   Record record_;
   Round round_ = 0;
   Instant extended_until_{};
+  size_t witnesses_ = 0;  // The places that have said yes or no, and have forgotten nothing.
   std::optional<Epoch> newer_epoch_;
 };
 

@@ -262,6 +262,7 @@ void Reads::tell_found(const ReadStep& step, Answer answer) {
   const bool was_dropped = core_.puts.has_dropped(mark) && !KV_PLANTED(forget_dropped);
   const auto begun = core_.instant_of(search.begun);
   const bool would_know = begun && *begun >= core_.remembers_since(step.placed.partition);
+  found.may_have_forgotten = !would_know;
   found.extended_left = std::max(step.extended_until - core_.now(), Duration::zero());
   // A fallback that has handed the put's hint over has nothing of it to show.
   if (knows_put(record, search.put) || (was_dropped && step.placed.standing.holds_own())) {

@@ -167,9 +167,10 @@ struct PutFound {
   PutKnown known = PutKnown::cannot_tell;
   Record record;  ///< If it is known: the whole record here.
   Round round = 0;
-  Duration extended_left{};  ///< What remains of the `extended_left` of other tries.
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
+  Duration extended_left{};         ///< What remains of the `extended_left` of other tries.
+  bool may_have_forgotten = false;  ///< Its memory does not reach back to the put's first try.
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Read a record; a fallback answers with the hint it holds. Answered by ReadDone.

@@ -419,8 +419,8 @@ TEST_F(RetriedWriteTest, ADeleteIsAcknowledgedOnlyOnceTheEarlierTryCanCoverNoMor
 /// A sloppy retry whose third replica is silent, and may still get the mint of an extended try.
 class RetryAfterExtensionTest : public RetriedWriteTest {
  protected:
-  /// Returns after what time the retry mints, or nothing if it fails instead.
-  std::optional<Duration> time_to_mint(msg::PutKnown second, Duration extended_left) {
+  /// Returns after what time the retry mints or spreads the put, or nothing if it fails instead.
+  std::optional<Duration> time_to_write(msg::PutKnown second, Duration extended_left) {
     ring_.map.keyspaces[0].strict = false;
     ++ring_.map.epoch;
     routing_.on_view(ring_.publish());
@@ -433,12 +433,14 @@ class RetryAfterExtensionTest : public RetriedWriteTest {
       found.id = std::get<msg::FindPut>(asked.at(i).message).id;
       found.known = i == 0 ? msg::PutKnown::no : second;
       found.extended_left = extended_left;
+      found.may_have_forgotten = found.known != msg::PutKnown::no;
+      if (found.known == msg::PutKnown::yes) found.record = record_of(1);
       machine_->on_answer(found, at_, &next());
     }
-    const auto is_mint = [](const ToNode& to) {
-      return std::holds_alternative<msg::Mint>(to.message);
+    const auto is_search = [](const ToNode& to) {
+      return std::holds_alternative<msg::FindPut>(to.message);
     };
-    while (std::ranges::none_of(actions_.to_nodes, is_mint)) {
+    while (std::ranges::all_of(actions_.to_nodes, is_search)) {
       if (actions_.reply) return std::nullopt;
       at_.now = *actions_.wake_at;
       machine_->on_tick(at_, &next());
@@ -449,14 +451,17 @@ class RetryAfterExtensionTest : public RetriedWriteTest {
 
 TEST_F(RetryAfterExtensionTest, WaitsForTheTimeThatTheReplicasReport) {
   put_.follows_extension = true;
-  EXPECT_LT(time_to_mint(msg::PutKnown::no, 0s).value(), 18s);
-  EXPECT_GE(time_to_mint(msg::PutKnown::no, 18s).value(), 18s);
+  EXPECT_LT(time_to_write(msg::PutKnown::no, 0s).value(), 18s);
+  EXPECT_GE(time_to_write(msg::PutKnown::no, 18s).value(), 18s);
 }
 
 TEST_F(RetryAfterExtensionTest, FailsIfAReplicaMayHaveForgottenThatTime) {
-  EXPECT_TRUE(time_to_mint(msg::PutKnown::cannot_tell, 0s));
-  put_.follows_extension = true;
-  EXPECT_FALSE(time_to_mint(msg::PutKnown::cannot_tell, 0s));
+  for (const msg::PutKnown known : {msg::PutKnown::cannot_tell, msg::PutKnown::yes}) {
+    put_.follows_extension = false;
+    EXPECT_TRUE(time_to_write(known, 0s));
+    put_.follows_extension = true;
+    EXPECT_FALSE(time_to_write(known, 0s));
+  }
 }
 
 TEST_F(RetriedWriteTest, APutWaitsOnlyWhileALiveReplicaLacksIt) {

@@ -53,6 +53,16 @@ TEST_F(FindPutTest, AnExtendedTryIsNotConfirmedOnceARetryHasSearched) {
   EXPECT_EQ(find(put, 10ms, 32).extended_left, 0s);
 }
 
+TEST_F(FindPutTest, AReplicaThatHasThePutSaysWhetherItMayHaveForgottenItsTries) {
+  open();
+  const msg::Mint put = mint_of("k", "v");
+  mint(put);
+  EXPECT_FALSE(find(put).may_have_forgotten);
+  const msg::PutFound of_another_run = find_begun(put, {replica->time().run + 1, 1s});
+  EXPECT_EQ(of_another_run.known, msg::PutKnown::yes);
+  EXPECT_TRUE(of_another_run.may_have_forgotten);
+}
+
 TEST_F(FindPutTest, OneThatLivesIsShown) {
   open();
   const msg::Mint put = mint_of("k", "v");
