@@ -154,13 +154,11 @@ bool LoadSpread::is_bottleneck(size_t member, Instant now) const {
 }
 
 void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
-  constexpr Duration kSaturationKept = 2s;
-  // A probe that only waits behind the client's own batch shows no bottleneck.
-  const Duration delay_max = now < shared_->batches_until ? 50ms : 5ms;
+  constexpr Duration kDelayMax = 5ms, kSaturationKept = 2s;
   MemberRanking::Member& ranked = *members_[member].ranked;
   if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
   if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
-  ranked.delayed_probes = delay > delay_max ? ranked.delayed_probes + 1 : 0;
+  ranked.delayed_probes = delay > kDelayMax ? ranked.delayed_probes + 1 : 0;
   if (!is_bottleneck(member, now) || is_slow(member, now)) return;
   // Spreading also shows whether the member is slower than the others. It gains nothing if other
   // clients keep all members busy.

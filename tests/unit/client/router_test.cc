@@ -340,20 +340,6 @@ TEST(Router, AFollowerConnectsOnlyToTheMembersThatItSendsTo) {
   }
 }
 
-TEST(Router, AProbeThatWaitsBehindTheClientsOwnBatchDoesNotSpreadIt) {
-  for (const Duration delay : {Duration(20ms), Duration(80ms)}) {
-    RoutedClient client(routed_map(3));
-    client.waiting = 60;
-    client.load();
-    const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
-    client.alter = [&](msg::Routes& routes) {
-      if (routes.member == favourite) routes.id -= static_cast<uint64_t>(delay.count());
-    };
-    client.load(10'000);
-    EXPECT_EQ(client.load().size(), delay == 20ms ? 1U : 3U);
-  }
-}
-
 TEST(Router, BusyClientsLoadAllMembersEvenlyWithinTenSeconds) {
   for (unsigned seed = 0; seed < 12; ++seed) {
     const unsigned members = seed % 2 == 0 ? 12 : 3;
