@@ -212,16 +212,17 @@ size_t Router::choose(const ClientMessage& request, Pin* pin, Instant now) {
 }
 
 void Router::note_demand(const Route& route, Instant now) {
-  std::optional<size_t> only = settings_.is_follower ? spread_.favourite(route, now) : std::nullopt;
-  if (only) {
-    const Member& member = members_[*only];
+  constexpr size_t kAll = SIZE_MAX;
+  size_t wanted = settings_.is_follower ? spread_.favourite(route, now).value_or(kAll) : kAll;
+  if (wanted != kAll) {
+    const Member& member = members_[wanted];
     const bool is_confirmed = member.coordinator && is_home(*member.coordinator);
     if (is_confirmed ? !is_healthy(*member.coordinator, now)
                      : member.next_connect.pause > Duration::zero())
-      only.reset();
+      wanted = kAll;
   }
   for (const size_t position : route.replicas) {
-    if (only && position != *only) continue;
+    if (wanted != kAll && position != wanted) continue;
     Member& member = members_[position];
     if (++member.demand != settings_.demand_min) continue;
     member.needed_until = now + settings_.needed_for;
