@@ -2,7 +2,7 @@
 documents = get_option('datadir') / 'doc' / 'kv'
 install_data('../CHANGELOG.md', 'applications.md', 'backups.md', 'benchmarks.md', 'client.md', 'installation.md', 'metrics.md',
   'operations.md', 'sizing.md', 'troubleshooting.md', 'tutorial.md',
-  'repair.svg', 'scaling.svg', 'soak.svg', 'versus.svg', install_dir: documents)
+  'versus.svg', install_dir: documents)
 install_data('../examples/member.toml', install_dir: documents / 'examples')
 install_data('../examples/client/main.cc', '../examples/client/meson.build',
   install_dir: documents / 'examples' / 'client')
