@@ -56,8 +56,6 @@ lz4 = dependency('liblz4')
 zstd = dependency('libzstd')
 zmq = dependency('libzmq', version: '>=4.3')
 sodium = dependency('libsodium')
-fmt = dependency('fmt')
-spdlog = dependency('spdlog')
 json = dependency('nlohmann_json')
 # For the gateways alone.
 lua = dependency('lua5.4', 'lua-5.4', 'lua', version: '>=5.4')

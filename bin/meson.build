@@ -1,6 +1,6 @@
 # Each command is one file, kv-NAME.cc, with an ordinary main().
 #
-# These are linked statically and without spdlog, fmt and libzmq, because a pipeline starts them by the thousand.
+# These are linked statically and without libzmq, because a pipeline starts them by the thousand.
 clients = ['kv-access', 'kv-backup', 'kv-bench', 'kv-can-stop', 'kv-config', 'kv-del', 'kv-dump', 'kv-explain',
   'kv-get', 'kv-init', 'kv-keyspace', 'kv-lock', 'kv-member', 'kv-merge', 'kv-metrics', 'kv-put', 'kv-repair-now',
   'kv-restore', 'kv-ring', 'kv-scale', 'kv-scan', 'kv-status', 'kv-top', 'kv-txn', 'kv-update', 'kv-wait', 'kv-watch']

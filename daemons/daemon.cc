@@ -145,6 +145,7 @@ Status serve(const DaemonFlags& flags, const DaemonKindInfo& info,
                          {"member", self.number},
                          {"endpoint", endpoint},
                          {"version", KV_VERSION}});
+  log.flush();
   KV_TRY(announce_ready(flags));
   // A service manager that is gone, or a socket that was inherited, is no reason not to serve.
   if (const Status told = notify_service_manager(); !told)
@@ -186,7 +187,7 @@ int run_daemon(int argc, char** argv, const DaemonKindInfo& info,
   if (const auto code = parse_command_line(program, argc, argv)) return to_int(*code);
   const Messages messages(program.name);
   if (const Status served = serve(flags, info, open); !served) {
-    messages.say(served.error().what);
+    if (stderr_has_room()) messages.say(served.error().what);
     return to_int(exit_code_of(served.error().kind));
   }
   return 0;

@@ -1,6 +1,6 @@
 # Compiled against these, linked against none: a static library hands its libraries on to whatever
 # links it, and a plumbing command must not inherit libzmq.
-libkv_libraries = [threads, sqlite, xxhash, lz4, zstd, zmq, sodium, fmt, spdlog, json, uring, lua, libmd,
+libkv_libraries = [threads, sqlite, xxhash, lz4, zstd, zmq, sodium, json, uring, lua, libmd,
   hiredis, microhttpd, gnutls]
 libkv_headers = []
 foreach library : libkv_libraries
@@ -74,7 +74,7 @@ libkv_dep = declare_dependency(link_with: libkv, include_directories: root,
 # Some systems have no static libraries. Their commands are linked dynamically, and start more slowly.
 has_static_libraries = compiler.links('int main() {}', args: ['-static', '-lxxhash', '-lsodium'],
   name: 'static xxhash and sodium')
-# What a plumbing command links: neither libzmq nor spdlog nor fmt.
+# What a plumbing command links. That excludes libzmq.
 libkv_plumbing_dep = declare_dependency(link_with: libkv, include_directories: root,
   dependencies: [threads, dependency('libxxhash', static: has_static_libraries),
     dependency('libsodium', static: has_static_libraries), json])

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <type_traits>
 
+#include "libkv/base/time.h"
+
 namespace kv {
 
 enum class LogLevel { debug, info, warning, error };
@@ -26,12 +28,18 @@ struct LogField {
   LogField(std::string_view k, Integer v) : key(k), value(std::to_string(v)) {}
 };
 
+struct LogHealth {
+  uint64_t dropped_lines = 0;
+  Duration stalled_for{};  ///< The output has been blocked, or losing lines, for this time.
+};
+
 /// Where lines go. Implementations must be callable from any thread.
 class Log {
  public:
   virtual ~Log() = default;
   /// `line` is `event key=value …` without level, time or newline.
   virtual void write(LogLevel level, std::string_view line) = 0;
+  virtual LogHealth health() const { return {}; }
 
   void set_level(LogLevel level) { level_ = level; }
   void event(LogLevel level, std::string_view name, std::initializer_list<LogField> fields = {});

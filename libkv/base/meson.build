@@ -21,7 +21,7 @@ room_sources += files(
   'utf8.cc',
   'write_through_file.cc',
 )
-# These need LZ4, zstd, iostreams, spdlog or liburing, which the commands and the client do not link.
+# These need LZ4, zstd, iostreams, threads or liburing, which the commands and the client do not link.
 separate_sources += files(
   'compression.cc',
   'memory_limit.cc',

@@ -59,6 +59,7 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   const auto announce = [&](const std::vector<std::string>& endpoints) -> Status {
     for (const std::string& endpoint : endpoints)
       log.info("listening", {{"daemon", name}, {"endpoint", endpoint}, {"version", KV_VERSION}});
+    log.flush();
     KV_TRY(announce_ready(flags.daemon));
     if (const Status told = notify_service_manager(); !told)
       log.warning("service_manager_not_notified", {{"why", told.error().what}});
@@ -95,7 +96,7 @@ int run_gateway(int argc, char** argv, Program program, const std::string& secti
   if (const auto code = parse_command_line(program, argc, argv)) return to_int(*code);
   const Status served = serve_as_gateway(program.name, section, flags, serve);
   if (served) return 0;
-  Messages(program.name).say(served.error().what);
+  if (stderr_has_room()) Messages(program.name).say(served.error().what);
   return to_int(exit_code_of(served.error().kind));
 }
 

@@ -69,7 +69,7 @@ is_above() {
   (umask 077 && kv-access add deployer --role admin >deployer.toml)
   for _ in {1..10}; do assert_exit 7 "${as[@]}" KV_CONFIG=shop.toml kv-keyspace drop files --yes; done
   "${as[@]}" KV_CONFIG=deployer.toml kv-keyspace drop files --yes
-  has_logged 1 kv-coordinator 'admin_change client=deployer change=.*files dropped.* outcome=ok'
+  await 30 has_logged 1 kv-coordinator 'admin_change client=deployer change=.*files dropped.* outcome=ok'
   await 30 eval '(($(kv-cluster log 1 kv-coordinator | grep -c "denied client=shop") > 1))'
   logged=$(kv-cluster log 1 kv-coordinator | grep -c 'denied client=shop')
   ((logged < 10))
@@ -83,7 +83,7 @@ is_above() {
   assert_exit 1 is_above kv_node_puts_near_sibling_limit_total 0
   kv-put --sibling crowded <value
   is_above kv_node_puts_near_sibling_limit_total 0
-  has_logged 1 kv-node 'many_siblings keyspace=default key=crowded siblings=3'
+  await 30 has_logged 1 kv-node 'many_siblings keyspace=default key=crowded siblings=3'
 }
 
 # bats test_tags=floods, heavy

@@ -8,5 +8,6 @@ unit_tests += {'base': files(
   'posix_file_system_test.cc',
   'read_ring_test.cc',
   'scratch_file_system_test.cc',
+  'stderr_log_test.cc',
   'thread_executor_test.cc',
 )}
