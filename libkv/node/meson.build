@@ -1,6 +1,7 @@
 room_sources += files(
   'core/incarnation.cc',
   'core/key_turns.cc',
+  'core/lock_space.cc',
   'core/promises.cc',
   'core/put_memory.cc',
   'core/replica_core.cc',

@@ -15,6 +15,7 @@
 #include "libkv/node/core/client_load.h"
 #include "libkv/node/core/incarnation.h"
 #include "libkv/node/core/key_turns.h"
+#include "libkv/node/core/lock_space.h"
 #include "libkv/node/core/promises.h"
 #include "libkv/node/core/put_memory.h"
 #include "libkv/node/core/replica_answers.h"
@@ -161,6 +162,7 @@ struct ReplicaCore {
   ClientLoad clients;
   /// The engine keys of own records that may have an intent, and since when (intent_search.h).
   std::map<std::string, Instant> intents;
+  LockSpace lock_space;
   ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};  ///< For watchers.
   /// The keys whose intent was removed, for backups. Plain writes cannot overflow it.
   ChangeRing ended_intents{settings.change_ring_keys, limits::change_ring_bytes};

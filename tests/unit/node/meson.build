@@ -6,6 +6,7 @@ unit_tests += {'node': files(
   'node_service_test.cc',
   'core/incarnation_test.cc',
   'core/key_turns_test.cc',
+  'core/lock_space_test.cc',
   'core/promises_test.cc',
   'core/put_memory_test.cc',
   'formats/key_layout_test.cc',
