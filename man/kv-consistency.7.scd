@@ -358,6 +358,7 @@ The guarantee has these limits:
 - A scan or dump may show a part of a concurrent transaction. It has every transaction that was acknowledged before it began, and
   never an intent. *kv-backup*(1) keeps each transaction whole.
 - A watch reports each key separately.
+- A transaction fails with exit 3 if the disks lack the room to finish or undo it (*FULL DISK* in *kv-node*(8)).
 - If the transaction's _primary_ key, the smallest that it writes, loses its majority during the transaction, the other keys are
   unavailable too. If another key loses it after the commit, the primary serves gets and puts, but no further transaction.
   *kv-dump --r 1* then ignores the intents with a warning, and may show a part of the transaction.
@@ -438,7 +439,9 @@ A member that is down may have old values or undelivered hints, so it delays som
 :  stay
 :  stay
 
-A member with undeliverable hints counts as in the second row, and a refilling replica as in the third. Unless all members run
+A member with undeliverable hints counts as in the second row, and a refilling replica as in the third. So does a replica with a
+full disk, for the records that it has missed. A member counts as down for 30 seconds after its link has stalled, and for a minute
+after it has left a question unanswered for 30 seconds. Unless all members run
 version 0.5.0, only the first row holds. A partition has up to four fallbacks, so with N = 3 and up to seven members, each has a
 role in every partition. A tombstone takes its key and about 50 bytes.
 

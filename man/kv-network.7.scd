@@ -64,7 +64,7 @@ for new ones before it goes to another data centre. It waits for 0.4 seconds plu
 and for less if its timeout is short.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
-answers again. Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
+answers again (but see *BAD LINKS*). Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
 sent twice, so it ends as _unknown_. So does a strict or cp put if the other replicas cannot rule out that the silent member has
 stored it.
 
@@ -110,6 +110,23 @@ seconds, or its program has read nothing for that long while the buffers are ful
 A daemon connects again about ten times a second, whatever has ended the connection. Round trips may take up to two seconds. Give
 commands a timeout of at least twelve round trips.
 
+# BAD LINKS
+
+A link may lose only some packets, or only large ones, as with a wrong MTU. Its connections then open, and stall later. A client
+counts a stall when a probe is unanswered for a quarter of a second. A coordinator counts one when TCP has a retransmission
+timeout, or a kv-node is silent for the patience. A connection that is closed or refused is no stall.
+
+After a stall, the member must answer 3 probes of 9 KiB, at most five a second. If it stalls again before that or within 15
+seconds after, it must answer 15, and from then on 50. A new connection changes nothing. Meanwhile:
+
+- A client with routing uses other coordinators. It treats at most half of them in this way.
+- If the stalls have gone on for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.
+  Writes still go to every replica, and no fallback counts earlier than usual.
+- From a coordinator's third stall on, *kv-status*(1) names the member, unless several are silent without TCP timeouts.
+
+With keys, a client connects to the first of several listed endpoints, and to learned ones, only if a packet of 1,500 bytes reaches them.
+Beyond that, a command that makes a single request cannot know of a bad link, and its write may end as _unknown_.
+
 # SLOW LINKS
 
 Timeouts apply only to silent peers. While a connection is transferring a long message, nothing that waits for it times out or is
@@ -152,7 +169,8 @@ dropped, and their requests time out. If messages that have only begun to arrive
 coordinator's memory, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is less.
-At that limit a new connection displaces one that has not sent a message yet.
+At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which tells
+them from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for twelve seconds.
 
 _kv\_coordinator\_connections\_dismissed\_total_ and _kv\_node\_connections\_dismissed\_total_ count the connections that these
 rules close.

@@ -44,20 +44,20 @@ write, it also merges small tables. *kv-wait --idle* waits for that.
 
 # FULL DISK
 
-When the free space is less than 16 MiB, plus the memtables and a thousandth of its data, kv-node refuses new values. Nothing is
-lost. Gets and deletes still work, also after a restart, because kv-node releases its file _reserve_.
+With less than 16 MiB free, beyond what flushes and locks still need, kv-node refuses new values. Gets, deletes and expiry still
+work, also after a restart, because it releases its file _reserve_. Writes resume by themselves at 32 MiB. For remedies, see "A
+disk is full" in _/usr/share/doc/kv/troubleshooting.md_. Never delete files in the member's directory. An old value whose
+replacement the member has refused stays until that replacement expires, is deleted, or fits.
 
-In case another program takes that space, kv-node also keeps 16 log segments of 256 KiB. While the disk stays full, it uses one
-for each start and for about every thousand deletes, and refuses writes over 128 KiB. When all are used, deletes fail until 4 MiB
-are free. They are replaced once 8 MiB are free. The space of a dropped keyspace or partition returns after a flush, and after
-kv-node has rewritten each table that also holds other data. The flush and these rewrites may use the space of all but eight
-segments, at most 2 MiB. If the other data of the memtable, or of each such table, needs more, free space on the file system.
+A transaction rewrites each value that it locks. The old and new values of all locks must therefore fit into a quarter of the
+space for values. A full disk allows at most 1 MiB of old values, and no new ones. Members before 0.6.0 do not check this.
 
-On a file system that cannot reserve space, such as ZFS, kv-node keeps no such segments, and a snapshot keeps the space of
-_reserve_ from returning. On a copy-on-write file system such as btrfs, a full disk can also cause a *FAILED SYNC*.
+If another program takes the reserve, 16 log segments of 256 KiB remain. Each serves one start or about a thousand deletes, and no
+write over 128 KiB. Up to 2 MiB of them serve to rewrite the tables of a dropped keyspace. When all are used, deletes need 4 MiB
+of free space; at 8 MiB the segments are replaced.
 
-You can run *kv-repair-now --reclaim*, free space on the file system, delete keys, or drop or empty a keyspace. Writes
-resume without a restart. Never delete files in the member's directory.
+ZFS cannot reserve these segments, and a snapshot keeps the space of _reserve_ from returning. On btrfs and other copy-on-write
+file systems, a full disk can also cause a *FAILED SYNC*.
 
 # FAILED SYNC
 

@@ -256,9 +256,9 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 # CLIENT MESSAGES
 
 ```
- 1 Hello        id u64, capabilities u64, software text
+ 1 Hello        id u64, capabilities u64, software text {, padding bytes}
  2 HelloDone    id u64, capabilities u64, software text, member u16, epoch u64
-                {, now moment, process u64}
+                {, now moment, process u64, padding bytes}
  6 Packed       frame_bytes u32, compressed bytes
 
 16 ClientPut    id u64, time_left duration, keyspace text, key bytes, mode u8,
@@ -453,10 +453,10 @@ poll, and have not been reset since the partition was read.
 ## Routes
 
 ```
-26 GetRoutes    id u64, with_ring bool
+26 GetRoutes    id u64, with_ring bool {, padding bytes}
 27 Routes       id u64, answer, detail text, epoch u64, cluster hash, member u16, dc text,
                 is_degraded bool, clock u64, now duration, has_ring bool, ring
-                {, requests u64, is_saturated bool}
+                {, requests u64, is_saturated bool, suspect u16, padding bytes}
 
 ring       [partition_bits u8, members list of member, placements list of placement,
             keyspaces list of keyspace]
@@ -471,6 +471,8 @@ These optional messages let a client send each request to a replica of its key (
 0.5.0 does not respond. An answer other than _ok_ means that it would refuse other requests too. _is\_degraded_ means that it
 cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_. _requests_ is
 one more than the requests that it has received since its start, and _is\_saturated_ means that it is short of processor time.
+_suspect_ is the only member of its data centre whose link it finds bad, or 0. It returns up to 9,216 bytes of _padding_, with which
+a client can test its connection. A kv-node returns the _padding_ of a Hello.
 
 The ring lists the active members of the coordinator's data centre, and the keyspaces that the client may use. _placement_ is an
 index into _placements_, and _created_ is the keyspace's first epoch. For each partition (*THE CLUSTER MAP*), _replicas_ has _n_
@@ -688,7 +690,7 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 43 PutFound       id, answer, epoch, known u8, record, round {, extended_left duration,
                   may_have_forgotten bool}
 44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record {, parent ballot,
-                  oldest_in_doubt ballot, settles bool}
+                  oldest_in_doubt ballot, settles bool, locks bool, locked_value_bytes u64}
 45 RegisterTold   id, answer, epoch, time u64, record, round {, ancestors list of ballot,
                   is_at_limit bool}
 46 PollChanges    id, watcher u64, wait duration, keyspace, keys list of bytes, from bytes,

@@ -81,6 +81,8 @@ A _trouble:_ line reports a problem that needs an admin:
   250 ms or more. The line names the client with the largest load; see *kv-top*(1).
 - *A slow member.* Its kv-node has taken at least 20 ms on average, and ten times as long as the fastest in its data centre.
   That must hold for three quarters of a span of at least three seconds and 50 answers, within the last eight seconds.
+- *A member that half works.* Its link loses packets, or a daemon turns connections away at a limit (*kv-network*(7)). Or a daemon
+  has been unable to write its log for five seconds.
 
 # OPTIONS
 

@@ -132,6 +132,15 @@ groups:
           summary: Syncs at member {{ $labels.member }} take more than 100 ms on average.
           runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-member-is-slow
 
+      - alert: KvMemberImpaired
+        expr: max by (job, member, cause) (avg_over_time(kv_member_impaired[5m])) > 0.5
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.member }} runs, but is impaired ({{ $labels.cause }}).
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#symptoms
+
       - alert: KvReplicasUnproven
         expr: |-
           max by (job) (kv_cluster_proof_age_seconds) > 3600

@@ -73,6 +73,9 @@ Client::Client(ClientOptions options, Clock& clock, uint64_t seed)
       returned_at_(clock.now()) {
   for (size_t i = 0; i < router_.size(); ++i)
     connections_.push_back({{router_.endpoint(i), clock_, options_.keys, options_.network}});
+  // Every command begins there, and would lose its write on a link that drops large packets. The
+  // other listed endpoints get small handshakes, in case that link is the client's own.
+  if (options_.endpoints.size() > 1) connections_.front().link.pad_handshakes();
 }
 
 Client::~Client() = default;
@@ -768,6 +771,7 @@ void Client::tick_router(Instant now) {
 void Client::reach(size_t endpoint) {
   while (connections_.size() <= endpoint)
     connections_.push_back({{"", clock_, options_.keys, options_.network}});
+  if (!router_.is_listed(endpoint)) connections_[endpoint].link.pad_handshakes();
   CoordinatorLink& link = connections_[endpoint].link;
   if (!router_.is_listed(endpoint)) link.reset(router_.endpoint(endpoint));
   if (!link.reach()) router_.on_disconnected(endpoint, clock_.now());

@@ -23,7 +23,8 @@ Status CoordinatorLink::reach() {
   // A larger buffer would grow by doubling, and keep megabytes for each coordinator that stalls.
   const ZmtpOptions options{.unsent_bytes_max = 2 * limits::frame_bytes_target,
                             .curve = keys_,
-                            .avoided_address = avoided_address_};
+                            .avoided_address = avoided_address_,
+                            .pads_handshake = pads_handshakes_};
   auto begun = network_ != nullptr ? network_->begin(endpoint_)
                                    : begin_zmtp_socket(endpoint_, clock_, options);
   if (!begun) return failed(begun.error());

@@ -82,6 +82,8 @@ class CoordinatorLink {
   const std::string& chosen_address() const { return link_->chosen_address(); }
   /// Its next connections try this address of the endpoint's name last.
   void avoid(std::string address) { avoided_address_ = std::move(address); }
+  /// Its next connections open only if the way to the coordinator carries full-sized packets.
+  void pad_handshakes() { pads_handshakes_ = true; }
   /// True if both ends have the same address. REQUIRES: is_open().
   bool is_local() const { return link_->is_local(); }
   /// True if long frames have taken several tenths of a second of late.
@@ -110,7 +112,7 @@ class CoordinatorLink {
   size_t keys_tried_ = 1;  ///< Since it was open.
   std::unique_ptr<ClientSocket> link_;
   Status written_;  ///< Of the last write to this connection.
-  bool is_open_ = false;
+  bool is_open_ = false, pads_handshakes_ = false;
   bool is_slow_ = false;  ///< By the last measurement.
   Instant begun_{};       ///< Connecting.
   Instant opened_at_{};

@@ -92,7 +92,35 @@ bool Router::is_healthy(size_t coordinator, Instant now) const {
   const bool stalls = connection.probed_at &&
                       now - *connection.probed_at >= short_wait(settings_, connection.offset);
   return is_home(coordinator) && !stalls && !connection.is_degraded &&
-         now >= connection.avoided.until;
+         now >= connection.avoided.until && !is_distrusted(connection.member, now);
+}
+
+bool Router::is_distrusted(MemberNumber number, Instant now) const {
+  if (KV_PLANTED(trust_stalled_coordinators)) return false;
+  if (number == suspicion_.suspect && now < suspicion_.until) return true;
+  const std::optional<size_t> position = position_of(number);
+  return position && members_[*position].probation.is_active();
+}
+
+/// If more than half of the coordinators stall, the fault is the client's own link or an overload,
+/// and the rest could not take all requests.
+void Router::begin_probation(size_t position, Instant now) {
+  const auto others = std::ranges::count_if(members_, [&](const Member& each) {
+    return &each != &members_[position] && each.probation.is_active() && each.coordinator &&
+           is_home(*each.coordinator);
+  });
+  Probation& probation = members_[position].probation;
+  if (probation.is_active() || static_cast<size_t>(others) < members_.size() / 2)
+    probation.on_stall(now);
+}
+
+void Router::note_suspect(const msg::Routes& routes, Instant now) {
+  if (routes.suspect != 0 && !routes.is_degraded && !is_distrusted(routes.member, now)) {
+    suspicion_ = {routes.suspect, routes.member, now + 2 * settings_.probe_interval};
+  } else if (routes.member == suspicion_.reporter) {
+    // Gossip may have lost the suspect for a moment.
+    suspicion_.until = std::min(suspicion_.until, now + settings_.probe_interval);
+  }
 }
 
 /// The address alone could be that of a tunnel, and the clock alone that of another container.
@@ -459,7 +487,10 @@ void Router::on_routes(size_t coordinator, msg::Routes routes, Instant now) {
     if (!routes.is_degraded && connection.offset.uncertainty() < settings_.silence)
       connection.next_probe = {now + settings_.probe_interval};
     const std::optional<size_t> position = position_of(routes.member);
-    if (position && is_home(coordinator) && !settings_.is_follower)
+    const bool is_trial = position && routes.id == members_[*position].trial;
+    if (is_trial) members_[*position].probation.on_trial_answered(now);
+    if (!home_ || is_home(coordinator)) note_suspect(routes, now);
+    if (position && is_home(coordinator) && !settings_.is_follower && !is_trial)
       spread_.on_report(*position, routes, now - asked - connection.round_trip, now);
     if (routes.has_ring) take_ring(coordinator, std::move(routes), now);
     if (is_home(coordinator)) home_round_trip_ = std::min(home_round_trip_, now - asked);
@@ -535,14 +566,26 @@ void Router::watch(size_t coordinator, Instant now, RouterActions* actions) {
   Connection& connection = coordinators_[coordinator].connection;
   if (connection.state != Connection::State::open) return;
   const Duration patience = short_wait(settings_, connection.offset);
-  if (connection.probed_at && now - *connection.probed_at >= patience + settings_.silence)
-    connection.is_silent = true;
+  const std::optional<size_t> position = position_of(connection.member);
+  const bool is_routed = position && members_[*position].coordinator == coordinator;
+  const bool is_silent =
+      connection.probed_at && now - *connection.probed_at >= patience + settings_.silence;
+  if (is_silent && is_routed && is_home(coordinator) &&
+      !(connection.is_silent && members_[*position].probation.is_active()))
+    begin_probation(*position, now);
+  connection.is_silent = connection.is_silent || is_silent;
+  if (is_routed && is_home(coordinator) && !connection.probed_at &&
+      members_[*position].probation.take_due_trial(now)) {
+    probe(coordinator, false, now, actions);
+    actions->probes.back().message.padding = Probation::padding();
+    members_[*position].trial = actions->probes.back().message.id;
+    return;
+  }
   const bool is_late = connection.home && connection.asked_at && !connection.probed_at &&
                        now - *connection.asked_at >= patience;
   // A coordinator that gets no requests shows a newer epoch only in its answer to a probe.
   const bool is_behind = is_home(coordinator) && connection.epoch < table_epoch_ &&
                          connection.next_probe.pause == Duration::zero();
-  const std::optional<size_t> position = position_of(connection.member);
   const bool is_report_due = position && !connection.probed_at && !settings_.is_follower &&
                              spread_.take_due_report(*position, now);
   if (is_late || is_behind || is_report_due || now >= connection.next_probe.until)
@@ -652,8 +695,9 @@ void Router::update_targets(Instant now) {
   // The first one gets the requests for unknown keyspaces, which may be new.
   std::ranges::stable_sort(fallbacks_, {}, [&](size_t number) {
     const Connection& connection = coordinators_[number].connection;
-    return std::tuple(!is_healthy(number, now), connection.is_degraded,
-                      std::max(connection.avoided.until, now), ~connection.epoch);
+    return std::tuple(!is_healthy(number, now), is_distrusted(connection.member, now),
+                      connection.is_degraded, std::max(connection.avoided.until, now),
+                      ~connection.epoch);
   });
 }
 

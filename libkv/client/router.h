@@ -20,7 +20,10 @@
 // - The last copies of an ap put may still be on their way when it ends. So for a moment, the key's
 //   puts and its gets with their own R keep following it.
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
-//   new requests until it speaks again.
+//   new requests until it speaks again. After a longer silence, it must also pass its probation
+//   (transport/probation.h), which belongs to the member and outlives the connection.
+// - A coordinator may name a member whose link is bad. The client then avoids that one, too, and
+//   need not lose writes to find out.
 // - A client with little load keeps two coordinators, which it draws at random.
 //
 // Coordinators are named by numbers: the listed ones first, in their order. The number of a learned
@@ -40,6 +43,7 @@
 #include "libkv/client/keyspace_places.h"
 #include "libkv/client/load_spread.h"
 #include "libkv/client/route_table.h"
+#include "libkv/transport/probation.h"
 #include "libkv/transport/retry_budget.h"
 #include "libkv/transport/transport.h"
 
@@ -214,6 +218,12 @@ class Router {
     Instant needed_until{};
     bool is_needed = false;
     Backoff next_connect;
+    Probation probation;
+    msg::RequestId trial = 0;  ///< The id of the latest.
+  };
+  struct Suspicion {
+    MemberNumber suspect = 0, reporter = 0;
+    Instant until{};
   };
   /// The coordinator that has the requests for one key which are in flight.
   struct Pin {
@@ -250,6 +260,9 @@ class Router {
   void close_unneeded(Instant now, RouterActions* actions);
   void ask_for_ring(Instant now, RouterActions* actions);
   void watch(size_t coordinator, Instant now, RouterActions* actions);
+  void begin_probation(size_t position, Instant now);
+  void note_suspect(const msg::Routes& routes, Instant now);
+  bool is_distrusted(MemberNumber number, Instant now) const;
   void probe(size_t coordinator, bool with_ring, Instant now, RouterActions* actions);
   void update_targets(Instant now);
 
@@ -279,6 +292,7 @@ class Router {
   Backoff next_ring_;
   std::vector<Member> members_;  ///< In the order of table_.members().
   std::vector<size_t> ranking_;  ///< Their positions, in this client's own random order.
+  Suspicion suspicion_;
   LoadSpread spread_;
   std::vector<size_t> fallbacks_;           ///< The home's coordinators that speak, the best first.
   std::unordered_map<uint64_t, Pin> pins_;  ///< By a hash of the key. Its order never matters.

@@ -84,6 +84,7 @@ cold_sources += files(
   'status/disagreements.cc',
   'status/explanation.cc',
   'status/gossip_obstacles.cc',
+  'status/impairments.cc',
   'status/known_losses.cc',
   'status/member_report.cc',
   'status/metric_table.cc',

@@ -67,10 +67,23 @@ bool lacks_nearby_nodes(const ClusterMap& map, const MemberInfo& self, const Rou
                         Instant now) {
   size_t live = 0;
   size_t missing = 0;
-  for (const MemberInfo& member : map.members)
-    if (is_active_in(member, self.labels.dc))
-      ++(routing.candidate(member.number, now).live ? live : missing);
+  for (const MemberInfo& member : map.members) {
+    if (!is_active_in(member, self.labels.dc)) continue;
+    const bool is_lossy = routing.stalls_of(member.number).losses > 1;
+    ++(routing.candidate(member.number, now).live && !is_lossy ? live : missing);
+  }
   return missing >= live || !routing.candidate(self.number, now).live;
+}
+
+MemberNumber sole_suspect(const View& view, const MemberInfo& self, const Routing& routing) {
+  // Gossip loses such a member now and then, but one that is down must not hide one that is up.
+  std::vector<MemberNumber> up;
+  std::vector<MemberNumber> down;
+  for (const MemberInfo& member : view.map->members)
+    if (routing.has_bad_link(member.number) && is_active_in(member, self.labels.dc))
+      (view.is_up(member.number, DaemonKind::node) ? up : down).push_back(member.number);
+  const std::vector<MemberNumber>& suspects = up.empty() ? down : up;
+  return suspects.size() == 1 ? suspects[0] : 0;
 }
 
 }  // namespace kv

@@ -20,4 +20,8 @@ msg::RouteRing ring_for_client(const ClusterMap& map, const std::string& dc,
 bool lacks_nearby_nodes(const ClusterMap& map, const MemberInfo& self, const Routing& routing,
                         Instant now);
 
+/// Returns msg::Routes::suspect. If several links are bad, the fault may be at this end.
+/// REQUIRES: the view has a map.
+MemberNumber sole_suspect(const View& view, const MemberInfo& self, const Routing& routing);
+
 }  // namespace kv

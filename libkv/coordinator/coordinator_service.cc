@@ -36,6 +36,8 @@ RequestAdmission::Settings admission_settings(size_t memory_bytes, Clock& clock)
 constexpr Duration kClockInterval = 1s;
 /// A client that waits for a transfer is told so this often.
 constexpr Duration kUnderwayInterval = 500ms;
+/// Marks a Hello as a trial, because a kv-node before 0.6.0 does not return the padding.
+constexpr msg::RequestId kTrialId = 2;
 
 /// What a request makes its operation hold.
 size_t bytes_of(const msg::ClientPut& request) {
@@ -162,7 +164,10 @@ struct CoordinatorService::Receiver {
     service.outbox_.add(
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
-  void on(msg::HelloDone&& told) const { service.routing_.hear_clock(told.member, told.now, now); }
+  void on(msg::HelloDone&& told) const {
+    service.routing_.hear_clock(told.member, told.now, now);
+    if (told.id == kTrialId) service.routing_.on_trial_answered(told.member, now);
+  }
   void on(msg::Ask&& ask) const { service.admin_.on_ask(from, ask, now); }
   void on_malformed(const Malformed& request) const {
     refuse_malformed(request, from, service.outbox_);
@@ -355,6 +360,8 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   routes.cluster = map.cluster;
   routes.dc = self.labels.dc;
   routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
+  routes.suspect = sole_suspect(watch_.view(), self, routing_);
+  routes.padding = request.padding.substr(0, Probation::padding().size());
   routes.requests = counters_.requests + 1;
   routes.is_saturated = is_saturated(now);
   routes.has_ring = request.with_ring;
@@ -971,6 +978,10 @@ void CoordinatorService::probe(Instant now) {
     if (is_out_of_reach(member)) routing_.silence().disconnected(member, now);
     say_hello(member, now);
   }
+  for (const MemberNumber member : routing_.take_due_trials(now)) {
+    outbox_.add(watch_.node(member), msg::Hello{kTrialId, 0, "", Probation::padding()});
+    routing_.silence().asked(member, now);
+  }
 }
 
 void CoordinatorService::say_hello(MemberNumber member, Instant now) {
@@ -1035,7 +1046,7 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
-                   transactions_.next_wake(), watchers_.next_wake(), routing_.silence().next_wake(),
+                   transactions_.next_wake(), watchers_.next_wake(), routing_.next_wake(),
                    admission_.next_wake()});
 }
 
@@ -1201,7 +1212,14 @@ Report CoordinatorService::status(const Report& arguments, const ClientAccess* a
   report.set("replicas", std::move(replicas));
   Report silent = Report::array();
   for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
-  report.set("silent", std::move(silent));
+  Report stalling = Report::array();
+  for (const auto& [member, liveness] : watch_.view().liveness) {
+    const auto [stalls, losses] = routing_.stalls_of(member);
+    if (stalls == 0 || !watch_.view().is_up(member, DaemonKind::node)) continue;
+    stalling.append(
+        Report::object().set("member", member).set("stalls", stalls).set("losses", losses));
+  }
+  report.set("silent", std::move(silent)).set("stalling", std::move(stalling));
   watch_.identity().report(environment_.clock.now(), &report);
   report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
   report.set("connections_dismissed", transport_.connections_dismissed());

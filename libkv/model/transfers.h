@@ -17,6 +17,7 @@ struct MemberLink {
   Instant busy_until{};  ///< No answer of the member is late before this.
   Duration round_trip{};
   uint64_t bytes_per_second = 0;  ///< Zero unless the connection has been slow of late.
+  unsigned timeouts = 0;  ///< TCP's retransmission timeouts since anything was last acknowledged.
 };
 
 struct Transfers {

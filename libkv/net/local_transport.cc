@@ -157,6 +157,7 @@ void LocalTransport::accept_from(Listener& listener) {
     if (errno == EAGAIN) return;
     if (errno == EINTR || errno == ECONNABORTED) continue;
     // No descriptor or memory is left: the listener would stay readable, and the loop would spin.
+    limit_ = {limit_.closed + 1, "open files"};
     watch_listeners(false);
     return accept_later();
   }
@@ -180,7 +181,10 @@ std::unique_ptr<KeyProof> LocalTransport::proof_for(const Peer& peer) const {
 
 void LocalTransport::admit(const Listener& listener, StreamSocket socket) {
   if (is_shortcut(listener.endpoint)) make_room_for_unproven();
-  if (recency_.size() >= options_.ipc_connections_max) remove(find(recency_.back()));
+  if (recency_.size() >= options_.ipc_connections_max) {
+    limit_ = {limit_.closed + 1, std::to_string(recency_.size()) + " connections on Unix sockets"};
+    remove(find(recency_.back()));
+  }
   const auto peer = std::make_shared<Peer>();
   peer->token = kLocalBit | next_number_++;
   if (!poller_.add(socket.fd(), peer->token)) return;

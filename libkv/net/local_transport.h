@@ -93,6 +93,7 @@ class LocalTransport final : public Transport {
   void on_tick(Instant now);
 
   const NetCounters& counters() const { return counters_; }
+  ConnectionLimit connection_limit() const override { return limit_; }
   size_t inbound_peers() const { return recency_.size(); }
   size_t outgoing_peers() const { return by_endpoint_.size(); }
 
@@ -173,6 +174,7 @@ class LocalTransport final : public Transport {
   ZmtpInput spare_room_;
   size_t unsent_ = 0;
   NetCounters counters_;
+  ConnectionLimit limit_;
 };
 
 }  // namespace kv

@@ -67,6 +67,13 @@ bool NetTransport::is_away(PeerId peer) const {
   return is_local(static_cast<uint64_t>(peer)) ? local_.is_away(peer) : zmq_.is_away(peer);
 }
 
+ConnectionLimit NetTransport::connection_limit() const {
+  const ConnectionLimit tcp = zmq_.connection_limit();
+  const ConnectionLimit local = local_.connection_limit();
+  const char* const separator = tcp.closed > 0 && local.closed > 0 ? ", or of " : "";
+  return {tcp.closed + local.closed, tcp.text + separator + local.text};
+}
+
 bool NetTransport::refuses_key(PeerId peer) const {
   return !is_local(static_cast<uint64_t>(peer)) && zmq_.refuses_key(peer);
 }

@@ -61,6 +61,7 @@ class NetTransport final : public Transport {
     return counters().dropped_full + counters().dropped_oversize;
   }
   uint64_t connections_dismissed() const override { return counters().connections_refused; }
+  ConnectionLimit connection_limit() const override;
   bool is_named_elsewhere() const override { return zmq_.is_named_elsewhere(); }
   /// Lets clients without the cluster's key connect over tcp, if `admission` takes their public
   /// key.

@@ -13,8 +13,15 @@ void OpenConnections::open(int descriptor, const std::string& address) {
   from.silent[number] = silent_[number] = descriptor;
   ++from.open;
   ++open_;
-  if (from.open > options_.tcp_connections_per_address_max) return dismiss(descriptor);
+  if (from.open > options_.tcp_connections_per_address_max) {
+    limit_ = {limit_.closed + 1, std::to_string(from.open - 1) + " connections from " + address};
+    return dismiss(descriptor);
+  }
   if (open_ <= options_.tcp_connections_max) return;
+  const bool lacks_descriptors = options_.tcp_connections_max < NetOptions().tcp_connections_max;
+  limit_ = {limit_.closed + 1,
+            std::to_string(open_ - 1) + " connections" +
+                (lacks_descriptors ? ", a third of its limit on open files" : "")};
   dismiss((from.silent.size() > 1 ? from.silent : silent_).begin()->second);
 }
 

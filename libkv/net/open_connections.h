@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "libkv/net/net_options.h"
+#include "libkv/transport/transport.h"
 
 namespace kv {
 
@@ -52,6 +53,7 @@ class OpenConnections {
   void look(const std::function<uint64_t(int descriptor)>& received_bytes);
   /// Returns the open connections that were dismissed since the last call.
   std::vector<int> take_dismissed();
+  const ConnectionLimit& limit() const { return limit_; }
 
  private:
   using ByAge = std::map<uint64_t, int>;
@@ -78,6 +80,7 @@ class OpenConnections {
   std::unordered_map<std::string, Address> addresses_;
   ByAge silent_;
   std::unordered_set<int> to_close_;
+  ConnectionLimit limit_;
 };
 
 }  // namespace kv

@@ -1,6 +1,7 @@
 #include "libkv/net/zmq_dealer.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 namespace kv {
@@ -13,6 +14,7 @@ constexpr int kFailedHandshake = ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
 constexpr int kDealerEvents = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
                               ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CONNECT_RETRIED | kFailedHandshake;
 constexpr Duration kRedialPause = 100ms;
+constexpr Duration kResetRemembered = 5s;
 
 /// libzmq reads a key of 32 bytes as binary, and one of 40 as text.
 void use_key(zmq::socket_t& socket, const KeyPair& key) {
@@ -90,21 +92,28 @@ void ZmqDealer::take_events(Instant now) {
   }
 }
 
-void ZmqDealer::count_refusals(const zmq_event_t& event) {
+void ZmqDealer::count_refusals(const zmq_event_t& event, Instant now) {
   if (event.event == ZMQ_EVENT_CONNECTED) {
     is_shaking_hands_ = has_connected_ = true;
+    connected_at_ = now;
   } else if (event.event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
     is_shaking_hands_ = false;
     refused_handshakes_ = 0;
   } else if (event.event == ZMQ_EVENT_CONNECT_RETRIED) {
     if (!std::exchange(has_connected_, false)) refused_handshakes_ = 0;  // Nobody listens.
   } else if (std::exchange(is_shaking_hands_, false)) {
-    ++refused_handshakes_;
+    // A peer at its limit resets the connection. libzmq hides that if its write meets the reset, so
+    // the failures soon after one do not count either. Nor does a handshake that times out.
+    if (event.event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && event.value == ECONNRESET)
+      at_limit_until_ = now + kResetRemembered;
+    const bool is_refusal =
+        now >= at_limit_until_ && now - connected_at_ < options_.handshake_limit * 3 / 4;
+    refused_handshakes_ = is_refusal ? refused_handshakes_ + 1 : 0;
   }
 }
 
 void ZmqDealer::take_event(const zmq_event_t& event, Instant now) {
-  count_refusals(event);
+  count_refusals(event, now);
   if (event.event == ZMQ_EVENT_CONNECTED) {
     connection_ = event.value;
     meter_ = {};

@@ -55,7 +55,7 @@ class ZmqDealer {
  private:
   size_t keys() const;
   void take_event(const zmq_event_t& event, Instant now);
-  void count_refusals(const zmq_event_t& event);
+  void count_refusals(const zmq_event_t& event, Instant now);
   void choose_next();
   bool dial();
 
@@ -73,6 +73,7 @@ class ZmqDealer {
   bool was_established_ = false;  // The last attempt came through its handshake.
   bool failed_handshake_ = false;
   size_t refused_handshakes_ = 0;  // In a row.
+  Instant connected_at_{}, at_limit_until_{};
   bool is_shaking_hands_ = false;
   bool has_connected_ = false;  // Since libzmq last scheduled an attempt.
   Instant redial_at_ = Instant::max();

@@ -87,10 +87,13 @@ void ZmqDoor::take_arrivals() {
 
 void ZmqDoor::close_dismissed() {
   for (const int descriptor : connections_.take_dismissed()) {
-    // libzmq closes it. That must send a reset, or a peer that only writes would never notice.
+    // The peer must get a reset. It would take an orderly end for a refusal of its key, or never
+    // notice it if it only writes. Linux resets at this connect(2), and others when libzmq closes.
     const linger reset{1, 0};
     ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
-    ::shutdown(descriptor, SHUT_RDWR);
+    // libzmq may close the descriptor as soon as one of these calls succeeds.
+    const sockaddr nowhere{AF_UNSPEC, {}};
+    if (::connect(descriptor, &nowhere, sizeof nowhere) != 0) ::shutdown(descriptor, SHUT_RDWR);
     ++refused_;
   }
 }

@@ -62,6 +62,7 @@ class ZmqDoor {
   void on_tick(Instant now);
 
   uint64_t refused() const { return refused_; }
+  const ConnectionLimit& limit() const { return connections_.limit(); }
 
  private:
   void answer_questions();

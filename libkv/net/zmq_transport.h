@@ -74,6 +74,7 @@ class ZmqTransport final : public Transport {
   std::string key_of(PeerId peer) const override;
   std::optional<Duration> connection_age(PeerId peer) const override;
   uint64_t connections_dismissed() const override { return door_.refused(); }
+  ConnectionLimit connection_limit() const override { return door_.limit(); }
   bool is_named_elsewhere() const override { return is_named_elsewhere_; }
   void admit(Admission admission) { door_.admit(std::move(admission)); }
 

@@ -39,6 +39,15 @@ uint64_t room_for_tables(const EngineStats& engine) {
   return engine.memtable_bytes + engine.disk_bytes / 1024;
 }
 
+/// Locks may use the space that values may use. On a disk that is full, or nearly so, they get a
+/// quarter of the reserve, as long as half of it is left for plain deletes.
+uint64_t room_for_locks(uint64_t free, const EngineStats& engine, uint64_t reserve) {
+  const auto free_above = [&](uint64_t kept) {
+    return free - std::min(free, room_for_tables(engine) + kept);
+  };
+  return std::max(free_above(reserve), std::min(free_above(reserve / 2), reserve / 4));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NodeService>> NodeService::open(Environment& environment,
@@ -77,7 +86,11 @@ NodeService::NodeService(Environment& environment, Transport& transport, DataDir
       memory_(settings.memory_bytes_max),
       reserve_(environment, {.directory = directory.path(),
                              .bytes = settings.disk_reserve_bytes,
-                             .unflushed = [&engine] { return room_for_tables(engine.stats()); }}),
+                             .unflushed =
+                                 [this] {
+                                   return room_for_tables(engine_.stats()) +
+                                          replica_->lock_space().bytes_needed();
+                                 }}),
 
       tasks_(environment.executor) {}
 
@@ -116,6 +129,7 @@ struct NodeService::Receiver {
     msg::HelloDone done =
         service.watch_.identity().introduce(hello.id, msg::kTakesPacked, service.replica_->epoch());
     done.now = service.replica_->time();
+    done.padding = std::move(hello.padding);
     service.outbox_.add(from, done);
   }
   void on_malformed(const Malformed& request) const {
@@ -189,6 +203,8 @@ void NodeService::watch_disk(Instant now) {
   engine_.want_room(disk_is_full_);
   watch_.note_full_disk(disk_is_full_);
   replica_->note_full_disk(disk_is_full_);
+  if (const std::optional<uint64_t> free = reserve_.free())
+    replica_->lock_space().set_room(room_for_locks(*free, stats, settings_.disk_reserve_bytes));
 }
 
 /// Open files take writes even after they were deleted.

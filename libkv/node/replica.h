@@ -129,6 +129,7 @@ class Replica {
 
   /// On a full disk values are refused with no_space, and deletes are taken.
   void note_full_disk(bool is_full) { core_.store.disk_is_full = is_full; }
+  LockSpace& lock_space() { return core_.lock_space; }
 
   void note_waits(const EngineStats& stats) {
     core_.clients.on_waits(stats.waits, Duration(stats.wait_nanoseconds), core_.now());

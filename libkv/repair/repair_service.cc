@@ -196,7 +196,7 @@ void RepairService::on_tick(Instant now) {
     hints_.on_transfers(*transfers);
     anti_entropy_.on_transfers(*transfers);
     mover_.on_transfers(*transfers);
-    purger_.on_transfers(*transfers);
+    purger_.on_transfers(*transfers, now);
   }
   RepairActions actions;
   hints_.on_tick(now, &actions);

@@ -40,6 +40,10 @@ struct View {
     const auto found = liveness.find(member);
     return found != liveness.end() && found->second.is_up(kind);
   }
+  bool has_full_disk(MemberNumber member) const {
+    const auto found = liveness.find(member);
+    return found != liveness.end() && (found->second.daemons_up & kNodeIsFull) != 0;
+  }
 };
 
 }  // namespace kv

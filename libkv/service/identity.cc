@@ -53,12 +53,22 @@ void Identity::on_tick(Instant now) {
 void Identity::look_at_keys(Instant now) {
   if (now < keys_due_) return;
   keys_due_ = now + 1s;
+  look_at_limit(now);
   const std::set<MemberNumber> known = std::exchange(other_key_, peers_.refusing_key());
   for (const MemberNumber member : other_key_) {
     if (known.contains(member)) continue;
     log_.error("cluster_key_refused",
                {{"member", member}, {"next", "give both members the same key_file, and restart"}});
   }
+}
+
+void Identity::look_at_limit(Instant now) {
+  ConnectionLimit limit = transport_.connection_limit();
+  if (limit.closed == limit_.closed) return;
+  limit_ = std::move(limit);
+  if (now < std::exchange(limit_reported_until_, now + kReportFor)) return;
+  log_.warning("connection_limit_reached",
+               {{"limit", limit_.text}, {"next", "use fewer connections; see kv-network(7)"}});
 }
 
 void Identity::on_hello(const msg::Hello& hello, Instant now) {
@@ -152,6 +162,10 @@ void Identity::report(Instant now, Report* status) const {
   };
   add("misrouted", misrouted_, "answered");
   add("misaddressed", misaddressed_, "sender");
+  if (now < limit_reported_until_) status->set("connection_limit", limit_.text);
+  const LogHealth log = log_.health();
+  status->set("log_lines_dropped", log.dropped_lines);
+  status->set("log_stalled_seconds", static_cast<uint64_t>(log.stalled_for / 1s));
   // A clone probes once a second.
   if (clone_seen_at_ && now - *clone_seen_at_ < 3s) status->set("has_clone", true);
   Report strangers = Report::array(), other_key = Report::array();

@@ -55,7 +55,8 @@ class Identity {
   bool leads_elsewhere(MemberNumber member) const;
 
   /// Adds `displaced`, `misrouted`, `misaddressed`, `has_clone`, `strangers` and `other_key` to a
-  /// status, as far as there are any.
+  /// status, as far as there are any. It also adds what all daemons report about their log and
+  /// their limit on connections.
   void report(Instant now, Report* status) const;
 
  private:
@@ -70,6 +71,7 @@ class Identity {
   void log_changes(Instant now);
   void look_at_binding();
   void look_at_keys(Instant now);
+  void look_at_limit(Instant now);
 
   Clock& clock_;
   Log& log_;
@@ -92,6 +94,8 @@ class Identity {
   std::optional<Instant> clone_seen_at_;
   std::set<MemberNumber> other_key_;
   Instant keys_due_{};
+  ConnectionLimit limit_;
+  Instant limit_reported_until_{};
 };
 
 }  // namespace kv

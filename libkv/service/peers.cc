@@ -45,7 +45,8 @@ const Transfers* Peers::measure(DaemonKind daemon, Instant now) {
     if (key.second != daemon || connection.peer == PeerId::none) continue;
     const LinkState link = transport_.measure(connection.peer, now);
     if (link.round_trip > Duration::zero())
-      transfers_.links[key.first] = {link.busy_until, link.round_trip, link.bytes_per_second};
+      transfers_.links[key.first] = {link.busy_until, link.round_trip, link.bytes_per_second,
+                                     link.timeouts};
   }
   return had_links || !transfers_.links.empty() ? &transfers_ : nullptr;
 }

@@ -81,6 +81,7 @@ void LinkMeter::add(const TcpSample& sample, Instant now) {
       state_.busy_until = std::max(state_.busy_until, now + 2 * sample.round_trip + 2 * kInterval);
   }
   state_.round_trip = sample.round_trip;
+  state_.timeouts = sample.timeouts;
   last_ = sample;
   sampled_at_ = now;
   has_frame_ = false;

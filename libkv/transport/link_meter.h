@@ -27,6 +27,7 @@ struct TcpSample {
   uint64_t segments = 0;
   Duration round_trip{};  ///< Smoothed, so it includes the queues on the way.
   Duration round_trip_min{};
+  unsigned timeouts = 0;  ///< As in LinkState.
 };
 
 class LinkMeter {

@@ -28,6 +28,12 @@ struct LinkState {
   Instant busy_until{};  ///< It moves a long frame: no answer over it is late before this.
   Duration round_trip{};
   uint64_t bytes_per_second = 0;  ///< Known only if frames have taken long of late.
+  unsigned timeouts = 0;  ///< TCP's retransmission timeouts since anything was last acknowledged.
+};
+
+struct ConnectionLimit {
+  uint64_t closed = 0;  ///< The incoming connections that were closed for being too many.
+  std::string text;     ///< The limit that closed the latest: `1024 connections from 10.0.0.7`.
 };
 
 class Transport {
@@ -68,6 +74,7 @@ class Transport {
   /// Counts the connections that were closed for being too many, for sending too much, or by
   /// dismiss().
   virtual uint64_t connections_dismissed() const { return 0; }
+  virtual ConnectionLimit connection_limit() const { return {}; }
   /// True if the own endpoint's host name stands for an address of another machine. That may be a
   /// router that leads here, or the machine of which this one is a clone.
   virtual bool is_named_elsewhere() const { return false; }

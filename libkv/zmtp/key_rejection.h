@@ -15,6 +15,9 @@ inline bool is_key_rejection(const Error& error) {
 /// that is stopping, so a single such error proves nothing.
 inline constexpr char kHelloRefused[] = ", which may not know this key: check the cluster key";
 
+/// A daemon resets the connections that are over its limit (net/zmq_door.h).
+inline constexpr char kHandshakeReset[] = ", which may have reached its limit on connections";
+
 inline bool is_refused_hello(const Error& error) {
   return error.what.ends_with(kHelloRefused);
 }

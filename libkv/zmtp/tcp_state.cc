@@ -26,6 +26,7 @@ std::optional<TcpSample> sample_tcp(int descriptor) {
   sample.segments = uint64_t{info.tcpi_data_segs_in} + info.tcpi_delivered;
   sample.round_trip = std::chrono::microseconds(info.tcpi_rtt);
   sample.round_trip_min = std::chrono::microseconds(info.tcpi_min_rtt);
+  sample.timeouts = info.tcpi_retransmits;
   return sample;
 }
 

@@ -108,10 +108,12 @@ std::string zmtp_ready(BytesView socket_type) {
   return out;
 }
 
-std::string zmtp_metadata(BytesView socket_type) {
+std::string zmtp_metadata(BytesView socket_type, bool is_padded) {
+  constexpr size_t kEthernetMtu = 1500;
   std::string out;
   append_property(out, "Socket-Type", socket_type);
   append_property(out, "Identity", "");
+  if (is_padded) append_property(out, "X-Padding", std::string(kEthernetMtu, '\0'));
   return out;
 }
 

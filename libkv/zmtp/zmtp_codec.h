@@ -33,7 +33,7 @@ std::string zmtp_greeting(BytesView mechanism = "NULL");
 /// REQUIRES: `socket_type` has at most 64 bytes.
 std::string zmtp_ready(BytesView socket_type);
 /// The properties that READY carries.
-std::string zmtp_metadata(BytesView socket_type);
+std::string zmtp_metadata(BytesView socket_type, bool is_padded = false);
 /// Appends a command's whole frame. REQUIRES: at most kZmtpCommandBytesMax.
 void append_zmtp_command(std::string& out, BytesView body);
 

@@ -34,6 +34,12 @@ Error refusal(BytesView reason) {
   return {ErrorKind::denied, "the peer refuses: " + shown_zmtp_text(reason)};
 }
 
+/// A server that wants a key also resets, because it leaves the client's READY unread.
+std::string reset_hint(bool has_key) {
+  return kHandshakeReset +
+         std::string(has_key ? "" : ", or which may want a key: see kv-access(1)");
+}
+
 Error late() {
   return Error{ErrorKind::unavailable, "no answer in time"};
 }
@@ -199,7 +205,8 @@ Result<bool> ZmtpConnection::take_welcome() {
                                "ERROR")) {
     KV_TRY(obey(body->view()));
   }
-  const auto initiate = curve_->initiate(body->view(), zmtp_metadata("DEALER"));
+  const auto initiate =
+      curve_->initiate(body->view(), zmtp_metadata("DEALER", options_.pads_handshake));
   if (!initiate) return broken(initiate.error());
   append_zmtp_command(out_, *initiate);
   stage_ = Stage::ready;
@@ -238,10 +245,13 @@ Status ZmtpConnection::read_some() {
   drained_ = nothing_there || (got > 0 && static_cast<size_t>(got) < room.size());
   if (nothing_there) return {};
   if (got <= 0) {
+    const bool is_reset = got < 0 && errno == ECONNRESET;
     std::string why = got < 0 ? std::strerror(errno) : "the connection was closed by the peer";
     // A server that does not let a client in says nothing.
     const bool was_open = stage_ == Stage::nothing || side_ == Side::router;
-    if (stage_ == Stage::welcome)
+    if (is_reset && !was_open && is_tcp())
+      why += reset_hint(static_cast<bool>(curve_));
+    else if (stage_ == Stage::welcome)
       why += kHelloRefused;
     else if (!was_open && endpoint_.starts_with("tcp:"))
       why += curve_ ? ", which may not know this key" : ", which may want a key: see kv-access(1)";
@@ -422,7 +432,10 @@ Status ZmtpConnection::flush() {
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) break;
     if (sent < 0) {
-      unwritable_ = Error{ErrorKind::unavailable, endpoint_ + ": " + std::strerror(errno)};
+      const bool is_turned_away = errno == ECONNRESET && stage_ != Stage::nothing && is_tcp();
+      unwritable_ = Error{ErrorKind::unavailable,
+                          endpoint_ + ": " + std::strerror(errno) +
+                              (is_turned_away ? reset_hint(static_cast<bool>(curve_)) : "")};
       std::string().swap(out_);
       lent_ = {};
       out_begin_ = lent_begin_ = 0;

@@ -50,6 +50,7 @@ struct ZmtpOptions {
   /// With keys a tcp connection is encrypted (CURVE), and may leave this host.
   CurveKeys curve = {};
   std::string avoided_address = {};  ///< Of a name's addresses, this one is tried last.
+  bool pads_handshake = false;  ///< With keys, the handshake then includes a full-sized packet.
 };
 
 inline constexpr const char* kLateLookup =

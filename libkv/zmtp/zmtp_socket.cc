@@ -14,6 +14,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/transport/endpoint.h"
+#include "libkv/zmtp/key_rejection.h"
 #include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
@@ -60,8 +61,9 @@ tl::unexpected<Error> cannot_connect(const Endpoint& endpoint, int code) {
   const bool late = code == EAGAIN || code == EINPROGRESS || code == ETIMEDOUT;
   const ErrorKind kind =
       code == EACCES || code == EPERM ? ErrorKind::denied : ErrorKind::unavailable;
-  return fail(kind,
-              endpoint + ": cannot connect: " + (late ? "no answer in time" : std::strerror(code)));
+  return fail(kind, endpoint +
+                        ": cannot connect: " + (late ? "no answer in time" : std::strerror(code)) +
+                        (code == ECONNRESET ? kHandshakeReset : ""));
 }
 
 /// connect() as POSIX has it: interrupted, it goes on by itself and is waited for. 0 or the errno.

@@ -325,9 +325,9 @@ start_holding_proxy() {
   start_hosts 3 --partitions 8
   first=$(endpoint_of 1 coordinator)
   namespace=$(ip netns list | cut -d ' ' -f 1 | grep -e '-1$')
-  # The packets of the handshake are smaller.
+  # The packets of the handshake are smaller or larger.
   ip netns exec "$namespace" nft -f - <<<"table inet wall { chain in { type filter hook input priority 0;
-    tcp dport ${first##*:} meta length > 900 counter drop; }; }"
+    tcp dport ${first##*:} meta length 901-1450 counter drop; }; }"
   "${as_client[@]}" kv-put --timeout 9s key "$(printf '%1000s' old)"
   ip netns exec "$namespace" nft list table inet wall | grep 'counter packets [1-9]'
   assert_equal "$(ss -Htn dst "${first#tcp://}" | awk '$3 > 1000')" ''

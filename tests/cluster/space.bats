@@ -167,6 +167,52 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   assert_equal "$(kv-scan --count --prefix page:)" "$kept"
 }
 
+# leave_free MEMBER MIB: fills the disk of use_small_disk with another file.
+leave_free() {
+  local disk
+  disk=/proc/$(kv-cluster pids | awk -v member="$1" '$1 == member && $2 == "kv-node" { print $3 }')/root
+  disk+=$KV_CLUSTER_DIR/member-$1/data/node
+  fallocate -l $(($(stat -f -c '%a * %S' "$disk") - ($2 << 20))) "$disk/filler"
+}
+
+@test "values that a full member has missed expire on all members, and its own old ones leave" {
+  start_cluster 3 --partitions 4
+  use_small_disk 1 250m
+  kv-keyspace create sessions --kind cp
+  pages 200 | kv-put --tsv --w all --timeout 60s
+  pages 200 | kv-put --tsv --keyspace sessions --timeout 60s
+  kv-wait --idle --timeout 60s
+  leave_free 1 12
+  await 60 status_has 'takes deletes only'
+  for keyspace in default sessions; do
+    pages 300 | kv-put --tsv --ttl 1s --keyspace "$keyspace" --timeout 60s
+  done
+  has_freed() { kv-repair-now --reclaim --timeout 60s && at_most disk_bytes 10000000; }
+  await 180 has_freed
+  await 60 kv-put --w all --timeout 1s after v
+}
+
+@test "a transaction whose locks would fill the disks is refused, and leaves none" {
+  start_cluster 3 --partitions 4
+  use_small_disk 1 300m
+  use_small_disk 2 300m
+  kv-keyspace create pages --kind cp --transactions
+  export KV_KEYSPACE=pages
+  pages 600 | kv-put --tsv --timeout 60s
+  kv-wait --idle --timeout 60s
+  leave_free 1 30
+  leave_free 2 30
+  has_noticed() { (($(kv-metrics | awk '/^kv_node_disk_free_bytes/ && $NF < 4e7' | wc -l) == 2)); }
+  await 60 has_noticed
+  seq -f '{"key": "page:%g", "delete": true}' 600 >deletes
+  assert_exit 3 kv-txn --jsonl --timeout 10s <deletes
+  assert_equal "$(kv-scan --count --timeout 60s)" 600
+  head -n 2 deletes | kv-txn --jsonl --timeout 60s
+  seq -f 'page:%g' 600 | kv-del --timeout 60s -
+  await 120 kv-put --timeout 1s after v
+  assert_equal "$(kv-scan --keys --timeout 60s)" after
+}
+
 @test "a keyspace at its size limit refuses only writes that add data, and the other keyspaces work" {
   start_cluster 4 --partitions 8 --encrypted
   keep_writing

@@ -133,7 +133,7 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
 
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
-  if (mentions(advice, "The network is split") ||
+  if (mentions(advice, "The network is split") || mentions(advice, "A link loses packets") ||
       mentions(advice, "Members cannot reach each other")) {
     cluster_.network().mend_links();
   } else if (mentions(advice, "A member is slow")) {

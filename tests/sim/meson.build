@@ -34,6 +34,7 @@ kv_sim = executable('kv_sim', files(
     'centre_scenario.cc',
     'clock_judge.cc',
     'cost_judge.cc',
+    'impairment_trial.cc',
     'kv_sim.cc',
     'merge_judge.cc',
     'mishaps.cc',
@@ -89,7 +90,8 @@ foreach row : [
     ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
     ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12],
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
-    ['failed_copies', 1, 2, 40, 10], ['old_clients', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10]]
+    ['failed_copies', 1, 2, 40, 10], ['old_clients', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
+    ['impairments', 1, 3, 30, 1]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.
@@ -110,6 +112,11 @@ runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,d
   ['damaged-copies', 1, 1, 20, 12, ['--world', 'copies', '--only', 'rot,daemon_kill,member_change']],
   ['full-copies', 1, 1, 20, 10, ['--world', 'copies', '--only', 'full_disk,member_change,wipe']],
   ['slow-commands', 1, 2, 30, 12, ['--world', 'commands', '--only', 'slow_link,daemon_kill']]]
+# Members half work beside moves, purges, transactions and backups.
+foreach world : ['absences', 'transactions', 'backups', 'lww']
+  runs += [['impaired-' + world, 1, 2, 30, 15,
+    ['--world', world, '--routes', '--moves', '--only', 'bad_link,full_disk,member_change']]]
+endforeach
 # Long runs have applications that are idle for minutes.
 runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],
   ['centres-twice', 51, 1, 3, 5, ['--world', 'centres', '--twice']]]

@@ -39,6 +39,7 @@ std::string draw_mishaps(uint64_t seed) {
   std::vector<FaultClass> pool;
   for (size_t i = 0; i < kFaultClasses; ++i) {
     const auto fault = static_cast<FaultClass>(i);
+    if (fault == FaultClass::bad_link) continue;  // impairment_trial.h checks the advice for it.
     pool.insert(pool.end(), is_lasting(fault) ? kLastingWeight : 1, fault);
   }
   Random random(seed);

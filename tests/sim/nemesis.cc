@@ -22,17 +22,44 @@ constexpr Duration kRestartAfterLogRot = 2500ms;
 }  // namespace
 
 const char* to_string(FaultClass fault) {
-  static constexpr std::array<const char*, kFaultClasses> kNames = {
-      "loss",         "duplication",  "straggling",     "partition",
-      "one_way",      "stall",        "daemon_kill",    "member_kill",
-      "clean_stop",   "power_loss",   "wipe",           "roll_back",
-      "rot",          "failed_calls", "slow_disk",      "full_disk",
-      "clock_jump",   "map_change",   "member_change",  "death",
-      "crash_at_map", "late_round",   "old_directory",  "wrong_endpoint",
-      "member_copy",  "dead_returns", "admin_race",     "raise_copies",
-      "wrong_clock",  "slow_link",    "keyspace_drop",  "keyspace_empty",
-      "machine_loss", "blackout",     "daemon_failure", "disk_stays_full",
-      "broken_link"};
+  static constexpr std::array<const char*, kFaultClasses> kNames = {"loss",
+                                                                    "duplication",
+                                                                    "straggling",
+                                                                    "partition",
+                                                                    "one_way",
+                                                                    "stall",
+                                                                    "daemon_kill",
+                                                                    "member_kill",
+                                                                    "clean_stop",
+                                                                    "power_loss",
+                                                                    "wipe",
+                                                                    "roll_back",
+                                                                    "rot",
+                                                                    "failed_calls",
+                                                                    "slow_disk",
+                                                                    "full_disk",
+                                                                    "clock_jump",
+                                                                    "map_change",
+                                                                    "member_change",
+                                                                    "death",
+                                                                    "crash_at_map",
+                                                                    "late_round",
+                                                                    "old_directory",
+                                                                    "wrong_endpoint",
+                                                                    "member_copy",
+                                                                    "dead_returns",
+                                                                    "admin_race",
+                                                                    "raise_copies",
+                                                                    "wrong_clock",
+                                                                    "bad_link",
+                                                                    "slow_link",
+                                                                    "keyspace_drop",
+                                                                    "keyspace_empty",
+                                                                    "machine_loss",
+                                                                    "blackout",
+                                                                    "daemon_failure",
+                                                                    "disk_stays_full",
+                                                                    "broken_link"};
   return kNames[static_cast<size_t>(fault)];
 }
 
@@ -172,6 +199,8 @@ void Nemesis::strike(FaultClass fault) {
       return fail_calls(any_member());
     case FaultClass::slow_disk:
       return slow_a_disk();
+    case FaultClass::bad_link:
+      return damage_a_link();
     case FaultClass::slow_link:
       return slow_a_link();
     case FaultClass::full_disk:
@@ -674,6 +703,16 @@ void Nemesis::slow_a_link() {
   SimNetwork& network = cluster_.network();
   network.throttle(host, 300 + random_.below(5000));
   cluster_.scheduler().after(between(2s, 12s), [&network, host] { network.throttle(host, 0); });
+}
+
+void Nemesis::damage_a_link() {
+  const SimHost host = any_member().number();
+  count(FaultClass::bad_link);
+  SimNetwork& network = cluster_.network();
+  network.damage_link(host, random_.chance(0.5)
+                                ? BadLink{.loss = 0.4 * random_.unit()}
+                                : BadLink{.frame_bytes_max = 200 + random_.below(1200)});
+  cluster_.scheduler().after(between(1s, 8s), [&network, host] { network.damage_link(host, {}); });
 }
 
 void Nemesis::stop() {

@@ -52,6 +52,7 @@ enum class FaultClass {
   admin_race,
   raise_copies,
   wrong_clock,
+  bad_link,
   slow_link,  ///< A member's connections carry a few kilobytes a second.
   // Only in the world `mishaps` (mishaps.h).
   keyspace_drop,
@@ -62,7 +63,7 @@ enum class FaultClass {
   disk_stays_full,
   broken_link,
 };
-inline constexpr size_t kFaultClasses = 37;
+inline constexpr size_t kFaultClasses = 38;
 const char* to_string(FaultClass fault);
 using FaultCounts = std::array<uint64_t, kFaultClasses>;
 
@@ -127,6 +128,7 @@ class Nemesis {
   void restart_later(SimMember& member, Duration after);
   void slow_a_disk();
   void slow_a_link();
+  void damage_a_link();
   void start_later(SimMember& member, Duration after);
   void start_or_replace(SimMember& member);
   void start_daemon_later(SimMember& member, DaemonKind kind, Duration after);

@@ -48,10 +48,19 @@ void PurgeJudge::judge_listed(MemberNumber member, const msg::Purge& purge,
                               const msg::KeyDigest& key) {
   const std::string name(key.key.view());
   const auto listed = listed_.find({member, key.digest.low});
-  if (listed == listed_.end())
-    return history_.stale(name + ": unagreed: " + member_name(member) + " has not listed it");
-  const PartitionRow* then = maps_.row(listed->second, purge.partition);
   const PartitionRow* now = maps_.row(purge.epoch, purge.partition);
+  if (listed == listed_.end()) {
+    // A record is stripped if a majority has listed it.
+    const auto has_listed = [&](const Slot& slot) {
+      return listed_.contains({slot.owner, strip_digest(key.digest).low}) ||
+             (to_strip_.contains(key.digest.low) && listed_.contains({slot.owner, key.digest.low}));
+    };
+    if (now != nullptr &&
+        2 * std::ranges::count_if(now->slots, has_listed) > std::ssize(now->slots))
+      return;
+    return history_.stale(name + ": unagreed: " + member_name(member) + " has not listed it");
+  }
+  const PartitionRow* then = maps_.row(listed->second, purge.partition);
   if (then == nullptr || now == nullptr || to_strip_.contains(key.digest.low)) return;
   const Keyspace* keyspace = maps_.of(purge.epoch)->keyspace(key.keyspace);
   const Round floor = keyspace != nullptr ? now->floor_for(keyspace->record_kind()) : now->floor;
@@ -67,7 +76,7 @@ void PurgeJudge::saw_purge(SimHost leader, MemberNumber member, const msg::Purge
     const std::string name(key.key.view());
     judge_listed(member, purge, key);
     const auto stripped = records_.find(strip_digest(key.digest).low);
-    if (stripped != records_.end() &&
+    if (stripped != records_.end() && strip_digest(key.digest) == stripped->second.first &&
         std::ranges::any_of(stripped->second.second.siblings, lives_for_ever))
       history_.stale(name + ": alive: " + member_name(member) + " is to strip a value");
     const auto found = records_.find(key.digest.low);

@@ -158,6 +158,7 @@ void SimCluster::make_members(const SimClusterOptions& options) {
     // With little patience, many attempts are aborted.
     if (options.transactions && options.seed % 4 != 0) world.patience = 200ms;
     world.has_small_budgets = options.has_small_budgets;
+    if (options.long_walks) world.purge_walk_bytes = 256U << 20;
     if (options.full_reserve) world.disk_reserve_bytes = 4 * world.engine.log_segment_bytes;
     for (unsigned other = 1; other <= all; ++other)
       if (other != i)

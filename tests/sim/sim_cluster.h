@@ -44,6 +44,7 @@ struct SimClusterOptions {
   bool hasty_purges = false;         ///< The same.
   bool all_purge = false;            ///< The same.
   bool full_reserve = false;  ///< The disk reserve is as many log segments as in a real kv-node.
+  bool long_walks = false;    ///< A purge takes a whole partition at a time.
   bool grows = false;         ///< There is a keyspace `narrow`, whose copies become three.
   bool rises = false;  ///< There are keyspaces `rising` and `rising_cp`, whose N starts at 2.
   bool last_write_wins = false;    ///< As SimWorld says.

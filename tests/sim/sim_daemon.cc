@@ -53,7 +53,7 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
       settings.anti_entropy.exchange.records_beside_clients = 4;
       settings.anti_entropy.exchange.stream_from = 2;
       settings.anti_entropy.exchange.walk_bytes_max = 2000;
-      settings.purges.walk_bytes_max = 20'000;
+      settings.purges.walk_bytes_max = world.purge_walk_bytes;
       // Every third member streams, as it would beside a member of an earlier version.
       settings.anti_entropy.exchange.records_per_copied_page = world.self.number % 3 == 0 ? 0 : 4;
       settings.purges.interval = 1s;

@@ -36,6 +36,7 @@ struct SimDaemonWorld {
   bool all_purge = false;      ///< The same.
   SimHost host = self.number;  ///< A copy of a member has another one.
   uint64_t disk_reserve_bytes = 8u << 10;
+  uint64_t purge_walk_bytes = 20'000;
   Duration patience = limits::patience_default;
   bool has_slow_processors = false;
   bool has_small_budgets = false;  ///< As SimWorld says.

@@ -1,11 +1,17 @@
 #include "tests/sim/sim_network.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "libkv/base/assert.h"
 #include "libkv/wire/frame_codec.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
+
+namespace {
+constexpr Duration kRetransmissionTimeout = 200ms;
+}  // namespace
 
 SimProcess::SimProcess(SimNetwork& network, SimHost host, Endpoint endpoint)
     : network_(network), host_(host), endpoint_(std::move(endpoint)), id_(network.next_process_++) {
@@ -66,13 +72,15 @@ bool SimProcess::is_away(PeerId peer) const {
 /// As the real transport does, it reports a connection as busy for a while after it last moved.
 LinkState SimProcess::measure(PeerId peer, Instant now) {
   const auto to = outgoing_.find(static_cast<uint64_t>(peer));
-  if ((network_.sent_until_.empty() && network_.centres_.empty()) || to == outgoing_.end())
+  if ((network_.sent_until_.empty() && network_.centres_.empty() && network_.stalls_.empty()) ||
+      to == outgoing_.end())
     return {};
   const auto other = network_.listening_.find(network_.resolve(host_, to->second));
   if (other == network_.listening_.end()) return {};
   LinkState link{
       .round_trip = 1ms + 2 * network_.distance(host_, network_.hosts_.at(other->second)),
-      .bytes_per_second = network_.rate_between(id_, other->second)};
+      .bytes_per_second = network_.rate_between(id_, other->second),
+      .timeouts = network_.timeouts(id_, other->second)};
   for (const auto& way : {std::pair(id_, other->second), std::pair(other->second, id_)}) {
     const auto sent = network_.sent_until_.find(way);
     if (sent != network_.sent_until_.end())
@@ -253,8 +261,41 @@ uint64_t SimNetwork::rate_between(uint64_t one_process, uint64_t other_process) 
   return slowest;
 }
 
+std::optional<Duration> SimNetwork::stall(uint64_t from_process, uint64_t to_process,
+                                          size_t bytes) {
+  if (bad_links_.empty()) return Duration();
+  const SimHost from = hosts_.at(from_process), to = hosts_.at(to_process);
+  if (from == to || !(bad_links_.contains(from) || bad_links_.contains(to))) return Duration();
+  const auto link_of = [this](SimHost host) {
+    return bad_links_.contains(host) ? bad_links_.at(host) : BadLink();
+  };
+  const Instant now = scheduler_.now();
+  Stall& stall = stalls_[{from_process, to_process}];
+  if (now >= stall.end) {
+    Duration time = bytes > link_of(to).frame_bytes_max ? kTcpSilenceMax : Duration();
+    while (time < kTcpSilenceMax && random_.chance(std::max(link_of(from).loss, link_of(to).loss)))
+      time = 2 * time + kRetransmissionTimeout;
+    stall = {now, now + std::min<Duration>(time, kTcpSilenceMax), time >= kTcpSilenceMax};
+  }
+  return stall.breaks ? std::nullopt : std::optional(stall.end - now);
+}
+
+unsigned SimNetwork::timeouts(uint64_t from_process, uint64_t to_process) const {
+  const auto found = stalls_.find({from_process, to_process});
+  if (found == stalls_.end() || scheduler_.now() >= found->second.end) return 0;
+  const auto waits = (scheduler_.now() - found->second.begin) / kRetransmissionTimeout;
+  return static_cast<unsigned>(std::bit_width(static_cast<uint64_t>(waits) + 1) - 1);
+}
+
+bool SimNetwork::has_broken(uint64_t from_process, uint64_t to_process) const {
+  const auto found = stalls_.find({from_process, to_process});
+  return found != stalls_.end() && found->second.breaks && scheduler_.now() >= found->second.end;
+}
+
 void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame frame) {
-  Duration queued{};
+  const std::optional<Duration> stalled = stall(from_process, to_process, frame.size());
+  if (!stalled) return;
+  Duration queued = *stalled;
   if (const uint64_t rate = rates_.empty() ? 0 : rate_between(from_process, to_process)) {
     constexpr Duration kQueueMax = 10s;
     const Instant now = scheduler_.now();
@@ -262,7 +303,7 @@ void SimNetwork::carry_once(uint64_t from_process, uint64_t to_process, Frame fr
     if (until > now + kQueueMax) return;
     until =
         std::max(until, now) + Duration(static_cast<int64_t>(frame.size() * 1'000'000'000 / rate));
-    queued = until - now;
+    queued += until - now;
   }
   if (!centres_.empty()) queued += distance(hosts_.at(from_process), hosts_.at(to_process));
   if (const auto from = processes_.find(from_process); from != processes_.end())

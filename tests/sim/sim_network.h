@@ -36,6 +36,13 @@ struct NetworkFaults {
   Duration straggle_max = 50ms;
 };
 
+/// A fault below TCP. A connection that meets it stalls, with all frames behind the lost one.
+struct BadLink {
+  double loss = 0;  ///< The share of packets that are lost, in both directions.
+  /// A larger frame never reaches the host, so its connection breaks after kTcpSilenceMax.
+  size_t frame_bytes_max = SIZE_MAX;
+};
+
 /// The time that a process needs for what it receives or sends. Each message that it sends also
 /// pays for reading one, so a frame that it discards unread costs little more than its bytes.
 struct ProcessorCosts {
@@ -124,6 +131,7 @@ class SimNetwork {
     cuts_.clear();
     dark_.clear();
     rates_.clear();
+    bad_links_.clear();
   }
   /// Cuts the host off from all others until heal_all().
   void darken(SimHost host) { dark_.insert(host); }
@@ -138,6 +146,9 @@ class SimNetwork {
   void mend_links() { broken_.clear(); }
   /// Each connection between this host and another carries so many bytes a second; 0 ends that.
   void throttle(SimHost host, uint64_t bytes_per_second) { rates_[host] = bytes_per_second; }
+  void damage_link(SimHost host, const BadLink& link) { bad_links_[host] = link; }
+  /// Returns true if a stall has ended the connection from one process to another.
+  bool has_broken(uint64_t from_process, uint64_t to_process) const;
   bool was_throttled() const { return !sent_until_.empty(); }
   /// For all hosts but `owner`, the endpoint leads to the process at `to`.
   void mislead(SimHost owner, const Endpoint& endpoint, const Endpoint& to) {
@@ -171,6 +182,9 @@ class SimNetwork {
   friend class SimProcess;
   void carry(SimProcess& from, uint64_t to_process, const Frame& frame);
   void carry_once(uint64_t from_process, uint64_t to_process, Frame frame);
+  /// Returns how long the frame waits for retransmissions, or nothing if its connection breaks.
+  std::optional<Duration> stall(uint64_t from_process, uint64_t to_process, size_t bytes);
+  unsigned timeouts(uint64_t from_process, uint64_t to_process) const;
   Duration delay();
   uint64_t rate_between(uint64_t one_process, uint64_t other_process) const;
   const Endpoint& resolve(SimHost from, const Endpoint& endpoint) const;
@@ -184,6 +198,12 @@ class SimNetwork {
   std::map<SimHost, unsigned> centres_;
   Duration centre_distance_{};
   std::map<SimHost, uint64_t> rates_;
+  std::map<SimHost, BadLink> bad_links_;
+  struct Stall {
+    Instant begin{}, end{};
+    bool breaks = false;
+  };
+  std::map<std::pair<uint64_t, uint64_t>, Stall> stalls_;  ///< From one process to another.
   /// From one process to another: when the last frame will have left.
   std::map<std::pair<uint64_t, uint64_t>, Instant> sent_until_;
   std::map<uint64_t, SimProcess*> processes_;

@@ -11,6 +11,7 @@
 #include "tests/kit/drawn_thresholds.h"
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/centre_scenario.h"
+#include "tests/sim/impairment_trial.h"
 #include "tests/sim/mishaps.h"
 #include "tests/sim/operator_chores.h"
 #include "tests/sim/overload_trial.h"
@@ -123,6 +124,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.registers = world_.registers;
   options.transactions = world_.transactions;
   options.has_slow_processors = world_.tries_overload;
+  options.full_reserve = options.long_walks = world_.tries_impairment;
   options.hasty_purges = world_.hasty_purges;
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;
@@ -487,6 +489,7 @@ SimRunResult SimRun::run() {
   if (world_.tries_repair) try_repair(cluster_);
   if (world_.tries_damage) try_damage(cluster_, random_.next());
   if (world_.tries_overload) try_overload(cluster_, options_.seed);
+  if (world_.tries_impairment) try_impairment(cluster_, options_.seed);
   return result();
 }
 
@@ -515,8 +518,9 @@ SimRunResult run_seed(const SimRunOptions& options) {
   sqlite3_initialize();
   sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, static_cast<int>(options.seed | 1),
                        static_cast<sqlite3*>(nullptr));
-  // That scenario measures throughput, which the values of production are there to provide.
-  const bool draws = options.draws_thresholds && !world_for(options).tries_overload;
+  // Those scenarios measure speed, which the values of production are there to provide.
+  const bool draws = options.draws_thresholds && !world_for(options).tries_overload &&
+                     !world_for(options).tries_impairment;
   Thresholds values =
       draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds();
   // Its watches have a deadline, which one get at a time cannot meet over a long link.

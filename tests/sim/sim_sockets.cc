@@ -75,7 +75,8 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
   bool has_ended() const override {
     const bool is_reset =
         accepted_by_ && coordinator() == nullptr && !is_cut() && now() >= begun_ + round_trip();
-    return has_timed_out_ || is_reset;
+    return has_timed_out_ || is_reset ||
+           network_.has_broken(process_.id(), accepted_by_.value_or(0));
   }
 
   bool is_ready() const { return !arrived_.empty() || has_ended() || can_step(); }

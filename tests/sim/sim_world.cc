@@ -872,6 +872,19 @@ SimWorld late_puts() {
   return world;
 }
 
+SimWorld impairments() {
+  SimWorld world{.name = "impairments"};
+  world.faults = "duplication";
+  world.strike_pause_max = 1s;
+  world.tries_impairment = world.registers = world.transactions = true;
+  world.keyspace = "cp";
+  world.keys_min = world.keys_max = 5;
+  world.members_min = world.members_max = 5;
+  world.memory_engine = 0;
+  world.clocks_apart_share = 0;
+  return world;
+}
+
 /// Clients set no deadlines, and their tries wait in the sockets of paused coordinators.
 SimWorld old_clients() {
   SimWorld world = retries();
@@ -945,7 +958,8 @@ const std::vector<SimWorld>& worlds() {
                                             damaged_hints(),
                                             failed_copies(),
                                             old_clients(),
-                                            late_puts()};
+                                            late_puts(),
+                                            impairments()};
   return all;
 }
 

@@ -99,6 +99,9 @@ void read_common_fields(const FieldReader& in, DaemonReport* daemon) {
   in["misrouted"].read(&daemon->misrouted);
   in["strangers"].read(&daemon->strangers);
   in["other_key"].read(&daemon->other_key);
+  in["connection_limit"].read(&daemon->connection_limit);
+  in["log_lines_dropped"].read(&daemon->log_lines_dropped);
+  in["log_stalled_seconds"].read(&daemon->log_stalled_seconds);
 }
 
 void read_fields(const FieldReader& in, NodeReport::Refill* refill) {
@@ -200,6 +203,12 @@ void read_fields(const FieldReader& in, CoordinatorReport::ReplicaTimes* times) 
   in["lasting_us"].read(&times->lasting_us);
 }
 
+void read_fields(const FieldReader& in, CoordinatorReport::Stalls* link) {
+  in["member"].read(&link->member);
+  in["stalls"].read(&link->stalls);
+  in["losses"].read(&link->losses);
+}
+
 void read_fields(const FieldReader& in, CoordinatorReport* coordinator) {
   read_common_fields(in, coordinator);
   in["operations"].read(&coordinator->operations);
@@ -211,6 +220,7 @@ void read_fields(const FieldReader& in, CoordinatorReport* coordinator) {
   in["unknown"].read(&coordinator->unknown);
   in["replicas"].read(&coordinator->replicas);
   in["silent"].read(&coordinator->silent);
+  in["stalling"].read(&coordinator->stalling);
   read_requests(in, "get", &coordinator->get);
   read_requests(in, "put", &coordinator->put);
   read_requests(in, "transaction", &coordinator->transaction);

@@ -35,6 +35,8 @@ struct DaemonReport {
   bool has_clone = false;
   std::vector<Misrouting> misrouted;
   std::vector<MemberNumber> strangers, other_key;
+  std::string connection_limit;  ///< The limit at which it has just turned connections away.
+  ReportedNumber log_lines_dropped, log_stalled_seconds;
 };
 
 struct NodeReport : DaemonReport {
@@ -109,10 +111,16 @@ struct CoordinatorReport : DaemonReport {
     uint64_t answers = 0, mean_us = 0;
     ReportedNumber lasting_us;
   };
+  /// A member whose kv-node is on probation (coordinator/plan/routing.h).
+  struct Stalls {
+    MemberNumber member = 0;
+    uint64_t stalls = 0, losses = 0;
+  };
   ReportedNumber operations, gets, puts, scans, busy, unavailable, unknown;
   RequestReport get, put, transaction;
   std::vector<ReplicaTimes> replicas;
   std::vector<MemberNumber> silent;
+  std::vector<Stalls> stalling;
 };
 
 /// The reply to `status`.

@@ -53,6 +53,12 @@ constexpr Metric kMemberMetrics[] = {
      "Whether the member's kv-coordinator answered. If not, the metrics of its daemons are "
      "missing."},
     {"kv_daemon_up", kGauge, "boolean", "Whether the daemon runs.", "daemon"},
+    {"kv_member_impaired", kGauge, "boolean",
+     "Whether kv-status names the member for this cause: connections (at a limit), link (loses "
+     "packets), slow, or log (cannot be written).",
+     "cause"},
+    {"kv_log_lines_dropped_total", kCounter, "lines", "Log lines that the daemon could not write.",
+     "daemon"},
     {"kv_member_info", kGauge, "none",
      "Always 1. The labels say where the member is, and its state in the cluster map.",
      "dc, rack, host, state"},

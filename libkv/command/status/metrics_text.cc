@@ -5,6 +5,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/space.h"
 
 namespace kv {
@@ -64,6 +65,20 @@ void add_row_metrics(const Report& row, MetricsPage* page) {
   page->add("kv_member_info", labels, 1);
 }
 
+void add_impairment_metrics(const ClusterSurvey& survey, MetricsPage* page) {
+  std::set<std::pair<MemberNumber, Impairment::Cause>> found;
+  for (const Impairment& each : impairments(survey)) found.emplace(each.member, each.cause);
+  for (const MemberSurvey& each : survey.members) {
+    const std::string member = metric_label("member", std::to_string(each.member)) + ",";
+    for (const ImpairmentCause& kind : kImpairmentCauses)
+      page->add("kv_member_impaired", member + metric_label("cause", kind.label),
+                found.contains({each.member, kind.cause}));
+    for (const auto& [name, daemon] : each.report().daemons())
+      if (const ReportedNumber lines = daemon->log_lines_dropped)
+        page->add("kv_log_lines_dropped_total", member + metric_label("daemon", name), *lines);
+  }
+}
+
 void add_request_metrics(const std::string& member, const Report& coordinator, MetricsPage* page) {
   const Report outcomes = copy_at(coordinator, {"outcomes"});
   for (const auto& [kind, counts] : outcomes.members()) {
@@ -85,6 +100,7 @@ void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page) {
   const Report status = status_of(survey);
   add_verdict_metrics(survey, status, page);
   add_proof_metrics(status, page);
+  add_impairment_metrics(survey, page);
   for (const auto& [name, size] : keyspace_sizes(survey)) {
     page->add("kv_keyspace_keys", metric_label("keyspace", name), size.keys);
     page->add("kv_keyspace_bytes", metric_label("keyspace", name), size.bytes);

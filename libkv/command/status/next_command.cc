@@ -4,10 +4,10 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_traffic.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
-#include "libkv/command/status/slow_members.h"
 #include "libkv/command/status/space.h"
 
 namespace kv {
@@ -25,8 +25,11 @@ std::string start_command(const Report& row) {
   for (const char* daemon : {"kv-gossip", "kv-node", "kv-coordinator", "kv-repair"})
     if (!flag_at(row, {"daemons", daemon})) units += std::string(" ") + daemon + "@" + member;
   if (units.empty()) return "";
-  const std::string otherwise =
+  std::string otherwise =
       flag_at(row, {"elsewhere"}) ? ", or kv-member endpoint if its address has changed" : "";
+  // A daemon that has run out of descriptors accepts no connection.
+  if (!otherwise.empty() && text_at(row, {"why"}).ends_with("no answer in time"))
+    otherwise += ", or, if it runs, " + recipe("A member has too many connections");
   if (is_throwaway() || uses_kv_serve()) return daemon_command("start", row, {}) + otherwise;
   return on_its_host(row) + "systemctl start" + units + otherwise;
 }
@@ -75,6 +78,10 @@ std::string advice_for_full_disk(const ClusterSurvey& survey, const Report& row)
          (remedy.empty() ? "" : ", or, if no space can be freed, " + remedy);
 }
 
+std::string advice_for(const Impairment& impairment) {
+  return recipe(kImpairmentCauses[static_cast<size_t>(impairment.cause)].recipe);
+}
+
 bool has_failed_vote_store(const MemberSurvey& member) {
   return member.gossip().store_failed;
 }
@@ -114,6 +121,10 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
     const auto first = std::ranges::find(found, true, is_so);
     return first != found.end() ? &*first : nullptr;
   };
+  const std::vector<Impairment> impaired = impairments(survey);
+  // Such a member must not be taken for one that is stopped.
+  for (const Impairment& each : impaired)
+    if (is_elsewhere(survey, surveyed(survey, each.member))) return advice_for(each);
   if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
   const Obstacle* urgent = first_that(&Obstacle::unsettles);
   bool has_backlog = false, is_refilling = false;
@@ -178,7 +189,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
              recipe("A keyspace reaches its size limit");
   if (overload_text(survey))
     return "kv-top --clients, kv-top --keys, and " + recipe("The cluster is overloaded");
-  if (!slow_members(survey).empty()) return recipe("A member is slow");
+  if (!impaired.empty()) return advice_for(impaired.front());
   if (is_refilling || (has_backlog && !is_backlog_routine(survey))) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)
     if (!member.report().settings_differ.empty())

@@ -10,6 +10,8 @@ std::string purge_obstacle_text(const std::string& kind, MemberNumber member) {
   if (kind == "voters") return "a majority of the voters, to change the cluster map";
   if (kind == "hints") return name + " to deliver its hints";
   if (kind == "refilling") return name + " to refill or repair its replicas";
+  if (kind == "full") return name + ", whose disk is full";
+  if (kind == "silent") return name + ", which runs but does not answer reliably";
   return name + ", which is down, has just started, or has a wrong clock";
 }
 

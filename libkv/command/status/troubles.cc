@@ -7,11 +7,11 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/gossip_obstacles.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/network_groups.h"
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
-#include "libkv/command/status/slow_members.h"
 #include "libkv/command/status/space.h"
 
 namespace kv {
@@ -236,7 +236,7 @@ std::vector<std::pair<MemberNumber, int64_t>> clocks_apart(const ClusterSurvey& 
 std::vector<std::string> troubles(const ClusterSurvey& survey) {
   std::vector<std::string> found;
   for (Obstacle& obstacle : obstacles(survey)) found.push_back(std::move(obstacle.text));
-  for (SlowMember& slow : slow_members(survey)) found.push_back(std::move(slow.text));
+  for (Impairment& each : impairments(survey)) found.push_back(std::move(each.text));
   look_at_identities(survey, &found);
   for (const std::string& loss : describe(known_losses(survey), survey))
     found.push_back(loss +

@@ -50,7 +50,8 @@ void IntentSettler::enter(Phase phase, const Moment& at, StepActions* actions) {
   constexpr ChangeVerb kVerbs[] = {ChangeVerb::look, ChangeVerb::drop, ChangeVerb::drop,
                                    ChangeVerb::apply, ChangeVerb::clear};
   phase_ = phase;
-  const RegisterChange step = step_of(kVerbs[static_cast<size_t>(phase)], attempt());
+  const RegisterChange step =
+      step_of(kVerbs[static_cast<size_t>(phase)], attempt(), intent_->primary);
   const Instant deadline = at.now + kSettleStepTime;
   batch_.clear();
   if (phase == Phase::dropping || phase == Phase::applying) {

@@ -33,13 +33,14 @@ struct StepActions {
 };
 
 /// Returns a step that has no value and no condition.
-inline RegisterChange step_of(ChangeVerb verb, const PutId& attempt = {}) {
+inline RegisterChange step_of(ChangeVerb verb, const PutId& attempt = {}, BytesView primary = {}) {
   RegisterChange step;
   step.verb = verb;
   step.returns_value = verb == ChangeVerb::read;
   if (step.only_reads()) return step;
   Intent intent;
   intent.attempt = attempt;
+  intent.primary = primary;
   step.intent = SharedIntent(std::move(intent));
   return step;
 }

@@ -7,6 +7,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/model/register_ancestry.h"
 
 namespace kv {
@@ -15,6 +16,8 @@ namespace {
 
 /// Two questions to owner and successor of every slot, and then some.
 constexpr size_t kIdsOfRound = 64;
+
+constexpr const char* kDisksAreFull = "the disks of most of the key's replicas are full";
 
 /// No record has had this version.
 constexpr Version kNoVersion{0, ~uint64_t{0}};
@@ -90,6 +93,20 @@ RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* 
   return outcome(Answer::ok);
 }
 
+bool is_new_lock(const RegisterRequest& request) {
+  return request.verb() == ChangeVerb::lock && !request.in_doubt;
+}
+
+/// Returns true if other keys' locks may wait for this step, even if its own key has no intent.
+bool decides_other_locks(const RegisterRequest& request) {
+  if (request.verb() == ChangeVerb::drop) {
+    const std::string& primary = request.change->intent->primary;  // It is empty before 0.6.0.
+    return primary.empty() || request.key.view() == primary;
+  }
+  return request.is_step() && request.verb() != ChangeVerb::read &&
+         request.verb() != ChangeVerb::lock;
+}
+
 bool may_grow(const Record& record, const RegisterChange& change) {
   return change.value.size() > record.value_bytes() ||
          std::ranges::all_of(record.siblings, &Sibling::tombstone);
@@ -156,6 +173,7 @@ void RegisterMachine::begin_round(const Step& step) {
     phase_ = Phase::over;
     return;
   }
+  reserved_bytes_.reset();
   is_leading_ = may_lead();
   if (!is_leading_) return bid(step);
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
@@ -170,8 +188,9 @@ bool RegisterMachine::may_lead() const {
   // Only the answers to a prepare tell whether the keyspace has reached its size limit.
   const auto must_prepare = [this](const Asked& asked) {
     const RegisterRequest& request = asked.request;
-    return request.in_doubt || (plan_->keyspace->bytes_max != 0 && request.change &&
-                                may_grow(lead_->record, *request.change));
+    return request.in_doubt || needs_reservation(request, lead_->record) ||
+           (plan_->keyspace->bytes_max != 0 && request.change &&
+            may_grow(lead_->record, *request.change));
   };
   return stands && std::ranges::none_of(asked_, must_prepare);
 }
@@ -183,10 +202,33 @@ void RegisterMachine::bid(const Step& step) {
   record_ = {};
   has_joined_ = false;
   oldest_in_doubt_ = {};
-  for (const Asked& asked : asked_)
+  for (const Asked& asked : asked_) {
     if (lacks_ancestors(asked.request)) oldest_in_doubt_ = std::ranges::min(asked.request.made_in);
+    if (is_new_lock(asked.request))
+      reserved_bytes_ = std::max(reserved_bytes_.value_or(0), asked.request.change->value.size());
+  }
   ask(msg::RegisterVerb::prepare, step);
   phase_ = Phase::preparing;
+}
+
+/// Once one replica has accepted a lock, a majority must store its end. So unless the record is
+/// small, a majority reserves the space before.
+bool RegisterMachine::needs_reservation(const RegisterRequest& request, const Record& held) const {
+  if (!is_new_lock(request)) return false;
+  const size_t bytes = request.change->value.size();
+  return reserved_bytes_ < bytes && held.value_bytes() + bytes > thresholds.lead_value_bytes_max;
+}
+
+void RegisterMachine::refuse_new_locks(const Step& step) {
+  std::erase_if(asked_, [&](const Asked& asked) {
+    if (!is_new_lock(asked.request)) return false;
+    fail(asked, Answer::unavailable,
+         has_room() ? "the disks of the key's replicas are too full to lock this much data: use "
+                      "smaller transactions, or free some space"
+                    : kDisksAreFull,
+         step);
+    return true;
+  });
 }
 
 /// Returns true if the request's rounds go further back than the ancestors that were asked for.
@@ -209,7 +251,10 @@ void RegisterMachine::ask(msg::RegisterVerb verb, const Step& step) {
     question.record = record_;
     question.parent = parent_;
     question.settles = settles_;
+    question.locks = locks_;
   } else {
+    question.locks = reserved_bytes_.has_value();
+    question.locked_value_bytes = reserved_bytes_ ? *reserved_bytes_ + missing_bytes_ : 0;
     question.oldest_in_doubt = oldest_in_doubt_;
   }
   due_ = step.now() + answers_.ask(*plan_, std::move(question), step);
@@ -238,6 +283,13 @@ void RegisterMachine::look(const Step& step) {
     // A request that joined later may know of a change made since: only an accept rules that out.
     const bool is_sure = held != nullptr && held->record.ballot == newest.record.ballot &&
                          (!has_joined_ || KV_PLANTED(tell_who_joined));
+    // The last answer may save an accept, for which the disks have no room.
+    if (!is_sure && !answers_.all_told() && pause_ == settings_.pause_min && !has_room()) return;
+    if (reserved_bytes_ &&
+        answers_.missing_bytes() > missing_bytes_ + thresholds.lead_value_bytes_max) {
+      missing_bytes_ = answers_.missing_bytes();
+      return begin_round(step);
+    }
     return decide(newest.record, newest.round, is_sure, step);
   }
   if (answers_.possible() >= majority()) return;
@@ -292,7 +344,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   }
   judged_at_ = step.at.best_guess();
   RegisterDraft draft(held, round, judged_at_, &random_);
-  bool was_in_doubt = false, adds_value = false, has_steps = false;
+  bool was_in_doubt = false, adds_value = false, decides_locks = false;
   size_t taken = 0;
   std::vector<Asked> unknown, too_large, over_limit;
   const bool has_room = this->has_room();
@@ -301,13 +353,13 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   for (auto asked = asked_.begin(); asked != asked_.end() && taken < settings_.changes_max;) {
     RegisterRequest& request = asked->request;
     ++taken;
-    has_steps |= request.is_step();
+    decides_locks |= decides_other_locks(request);
     if (request.only_reads()) {
       (asked++)->outcome = Outcome{};
       continue;
     }
     const Fate fate = fate_of(request, held, round, draft, answers_.ancestors_of(held.ballot));
-    if (fate == Fate::unknown && lacks_ancestors(request)) {
+    if ((fate == Fate::unknown && lacks_ancestors(request)) || needs_reservation(request, held)) {
       ++asked;  // It came after the prepare was sent, and waits for the next one.
       continue;
     }
@@ -339,8 +391,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   }
   for (const Asked& asked : unknown)
     fail(asked, Answer::unknown, "whether an earlier try has made the change cannot be told", step);
-  for (const Asked& asked : too_large)
-    fail(asked, Answer::unavailable, "the disks of most of the key's replicas are full", step);
+  for (const Asked& asked : too_large) fail(asked, Answer::unavailable, kDisksAreFull, step);
   for (const Asked& asked : over_limit)
     fail(asked, Answer::denied, size_limit_text(*plan_->keyspace), step);
   // A read takes effect at the end of the round, or just before a lock that this round has made.
@@ -350,7 +401,9 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
           asked.request.is_blocked_by(draft.intent()))
         asked.outcome->blocker = draft.intent();
   }
-  settles_ = (has_steps || held.intent) && !adds_value;
+  locks_ = draft.intent() && !held.intent;
+  settles_ =
+      (decides_locks || held.intent || locks_) && !adds_value && (!has_room || has_met_full_disk_);
   round_ = round;
   parent_ = parent_ballot(held, round);
   record_ = draft.has_changed() ? draft.record() : held;
@@ -430,6 +483,10 @@ void RegisterMachine::send_copies(const Step& step) const {
 }
 
 void RegisterMachine::try_again(const Step& step) {
+  if (answers_.lacks_space() && !answers_.is_outbid()) {
+    has_met_full_disk_ = true;
+    if (phase_ == Phase::preparing && !answers_.has_refusal()) refuse_new_locks(step);
+  }
   phase_ = Phase::pausing;
   step.out.outbid = answers_.is_outbid();
   // Replicas fetch the map of a request before they answer it.

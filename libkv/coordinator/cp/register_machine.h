@@ -119,6 +119,8 @@ class RegisterMachine {
   void try_again(const Step& step);
   void clear_new_doubts();
   bool has_room() const;
+  bool needs_reservation(const RegisterRequest& request, const Record& held) const;
+  void refuse_new_locks(const Step& step);
   bool is_majority_silent(const Moment& at) const;
   std::string shortfall() const;
   bool lacks_ancestors(const RegisterRequest& request) const;
@@ -130,8 +132,12 @@ class RegisterMachine {
   const RegisterKey key_;
   std::vector<Asked> asked_;  ///< In the order in which they came.
   std::vector<Asked> blocked_;
-  bool settles_ = false;     ///< As in msg::RegisterStep.
-  bool has_joined_ = false;  ///< One of them, since the slots were asked what they hold.
+  bool settles_ = false, locks_ = false;  ///< As in msg::RegisterStep.
+  bool has_met_full_disk_ = false;        ///< A round has failed in which a replica had no space.
+  /// The size of the new value for which the present round's prepare has reserved a lock's space.
+  std::optional<size_t> reserved_bytes_;
+  uint64_t missing_bytes_ = 0;  ///< It reserves this much more, for a replica that is behind.
+  bool has_joined_ = false;     ///< One of them, since the slots were asked what they hold.
   std::unique_ptr<const Plan> plan_;
   RequestIds ids_;
   Random random_;

@@ -23,7 +23,12 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
       if (candidate.up)
         patience = std::max({patience, candidate.durable_patience, candidate.notice_time});
       question.id = step.ids.draw();
-      parts_.push_back({member, question.id, State::waiting, candidate.up, false, {}});
+      parts_.push_back({member,
+                        question.id,
+                        State::waiting,
+                        candidate.up && !candidate.has_bad_link,
+                        false,
+                        {}});
       step.send(member, question);
     }
   }
@@ -116,8 +121,9 @@ size_t SlotAnswers::possible() const {
 }
 
 bool SlotAnswers::all_told() const {
-  return std::none_of(parts_.begin(), parts_.end(),
-                      [](const Part& part) { return part.state == State::waiting && part.is_up; });
+  return std::none_of(parts_.begin(), parts_.end(), [](const Part& part) {
+    return part.state == State::waiting && part.is_expected;
+  });
 }
 
 std::vector<MemberNumber> SlotAnswers::silent() const {
@@ -153,6 +159,19 @@ bool SlotAnswers::all_outbid() const {
 
 bool SlotAnswers::is_at_limit() const {
   return std::ranges::any_of(parts_, [](const Part& part) { return part.told.is_at_limit; });
+}
+
+bool SlotAnswers::lacks_space() const {
+  return std::ranges::any_of(parts_,
+                             [](const Part& part) { return part.told.answer == Answer::no_space; });
+}
+
+uint64_t SlotAnswers::missing_bytes() const {
+  const uint64_t bytes = newest()->record.value_bytes();
+  uint64_t least = bytes;
+  for (const Part& part : parts_)
+    if (part.state == State::yes) least = std::min(least, part.told.record.value_bytes());
+  return bytes - least;
 }
 
 const msg::RegisterTold* SlotAnswers::newest() const {

@@ -37,7 +37,7 @@ class SlotAnswers {
 
   size_t agreed() const;    ///< Slots that said yes.
   size_t possible() const;  ///< That have not said no.
-  /// Nothing more will come of members that seem to be up.
+  /// Nothing more will come of members that seem to be up and have a good link.
   bool all_told() const;
   /// The record of the highest ballot among those told; null: none was.
   const msg::RegisterTold* newest() const;
@@ -52,6 +52,10 @@ class SlotAnswers {
   bool has_refusal() const;
   /// True if a member has used up its share of the keyspace's size limit.
   bool is_at_limit() const;
+  /// True if a member has refused for lack of disk space.
+  bool lacks_space() const;
+  /// Returns how much smaller than the newest record the smallest is. REQUIRES: newest() exists.
+  uint64_t missing_bytes() const;
   /// True if somebody has promised a higher ballot to another.
   bool is_outbid() const;
   /// True if none holds what it was to accept, nor ever will: all have done so, or never got it.
@@ -67,7 +71,7 @@ class SlotAnswers {
     MemberNumber member = 0;
     msg::RequestId id = 0;
     State state = State::waiting;
-    bool is_up = true;
+    bool is_expected = true;
     bool never_got_it = false;
     msg::RegisterTold told;
   };

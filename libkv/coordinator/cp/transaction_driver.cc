@@ -239,6 +239,10 @@ void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
   if (refuses_size(actions)) return;
   if (failed) {
     const msg::PutDone& answer = answers[*failed];
+    // Nothing is locked, and an abort might write the old value to a full disk.
+    if (answer.answer == Answer::unavailable && locking_ == std::vector{primary_} &&
+        intent_.continued_by == PutId())
+      held_ = {};
     if (answer.answer != Answer::busy) return abandon(Answer::unavailable, answer.detail, actions);
     ++conflicts_;
     obstacle_ = "other transactions kept its keys locked";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "libkv/base/planted.h"
 
@@ -61,8 +62,7 @@ void Routing::on_view(const View& view) {
     if (up != opinion.up) opinion.heard_until = opinion.unheard_since = Instant();
     opinion.up = up;
     silence_.set_up(member, up);
-    const auto seen = view.liveness.find(member);
-    opinion.full = seen != view.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
+    opinion.full = view.has_full_disk(member);
     if (up) dcs_up_.insert(opinion.dc);
   }
 }
@@ -158,6 +158,61 @@ std::vector<MemberNumber> Routing::silent(Instant now) const {
   return members;
 }
 
+void Routing::look_for_stall(MemberNumber member, Opinion& opinion, Instant now) const {
+  const Duration silence = silence_.of(member, now);
+  const bool is_silent = silence >= settings_.patience && silence != Duration::max();
+  const bool is_losing = opinion.link.timeouts > 0;
+  const bool was_silent = std::exchange(opinion.was_silent, is_silent);
+  const bool was_losing = std::exchange(opinion.was_losing, is_losing);
+  const bool is_new = !was_losing && (is_losing || (is_silent && !was_silent));
+  if (is_new) {
+    opinion.probation.on_stall(now);
+    if (opinion.probation.stalls() == 1) {
+      opinion.losses = 0;
+      opinion.first_stall = now;
+    }
+    if (is_losing) ++opinion.losses;
+  }
+  // A back-off changes the minting replica, which a moment's trouble must not do.
+  if ((is_new || is_losing) && now - opinion.first_stall >= 2s) opinion.has_bad_link = true;
+  if (!opinion.probation.is_active()) opinion.has_bad_link = false;
+}
+
+bool Routing::has_bad_link(MemberNumber member) const {
+  const auto found = opinions_.find(member);
+  return found != opinions_.end() && found->second.has_bad_link;
+}
+
+std::vector<MemberNumber> Routing::take_due_trials(Instant now) {
+  std::vector<MemberNumber> due;
+  if (now < next_stall_look_) return due;
+  next_stall_look_ = now + MemberSilence::kLookInterval;
+  has_trials_ = false;
+  for (auto& [member, opinion] : opinions_) {
+    if (!opinion.up || member == own_member_) continue;
+    look_for_stall(member, opinion, now);
+    has_trials_ = has_trials_ || opinion.probation.is_active();
+    const bool is_link_free = !opinion.was_losing && silence_.of(member, now) < settings_.patience;
+    if (is_link_free && opinion.probation.take_due_trial(now)) due.push_back(member);
+  }
+  return due;
+}
+
+void Routing::on_trial_answered(MemberNumber member, Instant now) {
+  const auto found = opinions_.find(member);
+  if (found != opinions_.end()) found->second.probation.on_trial_answered(now);
+}
+
+Instant Routing::next_wake() const {
+  return std::min(silence_.next_wake(), has_trials_ ? next_stall_look_ : Instant::max());
+}
+
+Routing::Stalls Routing::stalls_of(MemberNumber member) const {
+  const auto found = opinions_.find(member);
+  if (found == opinions_.end() || !found->second.probation.is_active()) return {};
+  return {found->second.probation.stalls(), found->second.losses};
+}
+
 std::map<MemberNumber, RecentTimes::Sum> Routing::recent_answers(Instant now) const {
   std::map<MemberNumber, RecentTimes::Sum> sums;
   for (const auto& [member, opinion] : opinions_)
@@ -220,9 +275,10 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   const Opinion& opinion = found->second;
   candidate.up =
       opinion.up ? silence_.of(member, now) < settings_.patience : now < opinion.heard_until;
-  candidate.backed_off = now < opinion.back_off_until;
+  candidate.backed_off = now < opinion.back_off_until || opinion.has_bad_link;
   candidate.live = candidate.up && now >= opinion.stops_until &&
                    !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
+  candidate.has_bad_link = opinion.has_bad_link;
   candidate.slow = slow_.is_at_limit(member, now);
   candidate.near = opinion.dc == own_dc_;
   candidate.full = opinion.full;

@@ -13,6 +13,11 @@
 // Two time-outs without an answer between them put a member in a back-off, which doubles each time
 // until it answers. A back-off only makes requests ask other members first.
 //
+// A member has *stalled* if it is silent for the patience, or if TCP waits to retransmit to it. It
+// is then on probation (transport/probation.h). Its link is *bad* if it stalls again, or TCP is
+// still retransmitting, two seconds after the first stall. Its back-off then lasts until the
+// probation ends, whatever it answers meanwhile.
+//
 // Not thread-safe; deterministic; as large as the map's member list.
 #pragma once
 
@@ -31,6 +36,7 @@
 #include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
 #include "libkv/ring/view.h"
+#include "libkv/transport/probation.h"
 #include "libkv/transport/slow_members.h"
 
 namespace kv {
@@ -71,14 +77,15 @@ inline Duration patience_with_not_up(Duration patience, Duration time_left) {
 /// A kv-node as an operation sees it when it is planned.
 struct Candidate {
   MemberNumber member = 0;
-  bool up = false;          ///< By the view, or heard of late: else it is the last to be tried.
-  bool live = false;        ///< Up, and not stopping. Otherwise it is given up.
-  bool backed_off = false;  ///< It was late repeatedly, so others are asked first.
-  bool slow = false;        ///< It has reached its rate limit for reads (slow_members.h).
-  bool near = false;        ///< In the coordinator's data centre.
-  bool full = false;        ///< By the view, its disk has room for deletes only.
-  bool cold = false;        ///< It has come back, and answered little since: its memory fills.
-  bool dc_down = false;     ///< It is not up, nor by the view any kv-node of its data centre.
+  bool up = false;            ///< By the view, or heard of late: else it is the last to be tried.
+  bool live = false;          ///< Up, and not stopping. Otherwise it is given up.
+  bool backed_off = false;    ///< It was late repeatedly, so others are asked first.
+  bool has_bad_link = false;  ///< It is backed off, and not waited for unless it is needed.
+  bool slow = false;          ///< It has reached its rate limit for reads (slow_members.h).
+  bool near = false;          ///< In the coordinator's data centre.
+  bool full = false;          ///< By the view, its disk has room for deletes only.
+  bool cold = false;          ///< It has come back, and answered little since: its memory fills.
+  bool dc_down = false;       ///< It is not up, nor by the view any kv-node of its data centre.
   uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host
   uint32_t host = 0;  ///< label counts as a host of its own.
   Duration quick{};   ///< Median latency.
@@ -113,6 +120,18 @@ class Routing {
   std::vector<MemberNumber> clocks_to_ask(Instant now);
   /// Members whose kv-node is up by the view, and has long not answered this coordinator.
   std::vector<MemberNumber> silent(Instant now) const;
+
+  /// Looks for stalls, and returns the members that are to be sent a trial.
+  std::vector<MemberNumber> take_due_trials(Instant now);
+  void on_trial_answered(MemberNumber member, Instant now);
+  Instant next_wake() const;
+  struct Stalls {
+    unsigned all = 0;
+    unsigned losses = 0;  ///< Those in which TCP had a retransmission timeout.
+  };
+  /// Returns zeros unless the member is on probation.
+  Stalls stalls_of(MemberNumber member) const;
+  bool has_bad_link(MemberNumber member) const;
 
   /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
   std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
@@ -161,12 +180,18 @@ class Routing {
     Pace pace;
     NodeClock clock;
     MemberLink link;
+    Probation probation;
+    Instant first_stall{};
+    bool has_bad_link = false;
+    unsigned losses = 0;                          ///< As in Stalls.
+    bool was_silent = false, was_losing = false;  ///< At the last look for stalls.
     Instant clock_asked{};
     Instant unheard_since{};  ///< When it was asked first, after its last answer; zero: it was not.
   };
 
   void number_labels(const ClusterMap& map);
   void note_timeout(Opinion& opinion, Instant now) const;
+  void look_for_stall(MemberNumber member, Opinion& opinion, Instant now) const;
   Pace pace_of(const Opinion& opinion) const;
 
   MemberNumber own_member_;
@@ -176,6 +201,8 @@ class Routing {
   SlowMembers slow_{own_member_};
   std::set<uint32_t> dcs_up_;
   uint32_t own_dc_ = 0;
+  Instant next_stall_look_{};
+  bool has_trials_ = false;
 };
 
 /// Members with a lower rank are read first: live, backed off, stopping, and not up. Within each,

@@ -51,20 +51,22 @@ void IntentSearch::begin() {
 void IntentSearch::walk_next() {
   if (has_walk_ || ranges_.empty() || core_.store.stopping) return;
   has_walk_ = true;
-  const auto found = std::make_shared<std::vector<std::string>>();
+  const auto found = std::make_shared<std::vector<std::pair<std::string, size_t>>>();
   RangeWalk walk;
   walk.range = ranges_.back();
   walk.values = Values::once;
   walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
-    if (has_intent(value)) found->emplace_back(key);
+    if (has_intent(value)) found->emplace_back(key, value.size());
     return true;
   };
   // The records of a damaged block come back by writes, which note their intents.
   walk.damaged = [](const Error&, const std::optional<KeyRange>&) {};
   walk.paused = [this, found](bool ended, const Status& status) {
-    for (const std::string& key : std::exchange(*found, {}))
+    for (const auto& [key, bytes] : std::exchange(*found, {})) {
       core_.intents.try_emplace(key, core_.began);
+      core_.lock_space.on_locked(key, bytes);
+    }
     if (!ended) return true;
     has_walk_ = false;
     if (!status && status.error().kind != ErrorKind::corrupt)
@@ -81,6 +83,7 @@ void IntentSearch::on_time(Instant now) {
   next_look_ = now + 1s;
   walk_next();
   for (const std::string& key : old_intents(core_)) verify(key);
+  core_.lock_space.expire(now, [this](const auto& key) { return core_.intents.contains(key); });
 }
 
 void IntentSearch::verify(const std::string& engine_key) {

@@ -185,6 +185,7 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   const bool strips = key.digest == strip_digest(digest) && !is_register;
   const bool drops = !trims && !strips;
   if (drops && key.digest != digest && !KV_PLANTED(purge_changed_records)) return Answer::ok;
+  if (strips && stored->record.value_bytes() == 0) return Answer::ok;
   if (trims && KV_PLANTED(never_trim)) return Answer::ok;
   if (drops && KV_PLANTED(never_drop)) return Answer::ok;
   // A leader of 0.4.0 cannot see that another one has closed its round only for cp records.

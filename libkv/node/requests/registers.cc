@@ -23,11 +23,6 @@ Answer Registers::admit(const msg::RegisterStep& request, Instant deadline,
   if (!placed.standing.holds_own()) return Answer::not_replica;
   if (core_.partitions.is_silent(placed.partition) && !KV_PLANTED(speak_with_losses))
     return Answer::refilling;
-  // The coordinator may not know of an intent that only this replica has.
-  if (core_.store.refuses_values() && request.record.value_bytes() > 0 && !request.settles &&
-      !core_.intents.contains(
-          record_key(Space::own, placed.partition, request.keyspace, request.key.view())))
-    return Answer::no_space;
   if (core_.store.durable.failed()) return Answer::io;
   if (core_.store.durable.waiting() >= limits::requests_in_flight_max) return Answer::busy;
   *partition = placed.partition;
@@ -124,6 +119,7 @@ void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
       std::max(promises.of(partition, request.keyspace, request.key.view()), held.ballot);
   const bool is_outbid = request.ballot < highest || request.ballot.time < promises.floor();
   if (is_outbid && !KV_PLANTED(forget_promises)) return refuse(*asked, Answer::conflict);
+  if (!claim_space(*asked, held)) return refuse(*asked, Answer::no_space);
   promises.bind(partition, request.keyspace, request.key.view(), request.ballot);
   if (request.verb == msg::RegisterVerb::accept) {
     StoredRecord before;
@@ -131,6 +127,30 @@ void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
     return accept(asked, before, found->value ? found->value->size() : 0);
   }
   tell(asked, std::move(held));
+}
+
+/// Returns false if the disk has no room for this prepare or accept.
+bool Registers::claim_space(const Asked& asked, const Record& held) {
+  const msg::RegisterStep& request = asked.request();
+  const auto reserve = [&](uint64_t bytes, Instant until) {
+    return core_.lock_space.reserve(asked.engine_key, bytes, until);
+  };
+  const bool is_full = core_.store.refuses_values();
+  if (request.verb != msg::RegisterVerb::accept) {
+    if (request.locks)
+      return !(is_full && request.locked_value_bytes > 0) &&
+             reserve(held.value_bytes() + request.locked_value_bytes, asked.deadline);
+    // This promise ends any earlier round that has reserved space.
+    if (!held.intent) core_.lock_space.release(asked.engine_key);
+    return true;
+  }
+  const uint64_t bytes = request.record.value_bytes();
+  // The coordinator may not know of an intent that only this replica has.
+  if (!is_full || bytes == 0 || request.settles || held.intent)
+    return !request.locks || reserve(bytes, asked.deadline);
+  // If the replicas differ only in their ballots, a get must write the same value again.
+  return bytes == held.value_bytes() && request.record.siblings == held.siblings &&
+         !core_.store.engine.uses_reserved_segments() && reserve(bytes, core_.now());
 }
 
 void Registers::accept(const AskedPointer& asked, const StoredRecord& held, size_t held_bytes) {

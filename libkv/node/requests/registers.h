@@ -48,6 +48,7 @@ class Registers {
   }
   void take_turn(const AskedPointer& asked);
   void run(const AskedPointer& asked, const Result<Lookup>& found);
+  bool claim_space(const Asked& asked, const Record& held);
   void accept(const AskedPointer& asked, const StoredRecord& held, size_t held_bytes);
   void tell(const AskedPointer& asked, Record record);
 

@@ -17,7 +17,9 @@ struct Hello {
   RequestId id = 0;
   uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked, and model/capabilities.h.
   std::string software;       ///< `kv-get 0.2.0`
-  KV_FIELDS(a, b, c)
+  std::string padding = {};   ///< A kv-node returns it (transport/probation.h).
+  KV_FIELDS(a, b, c, d)
+  static constexpr size_t kLaterFields = 1;
 };
 struct HelloDone {
   RequestId id = 0;
@@ -27,8 +29,9 @@ struct HelloDone {
   Epoch epoch = 0;
   NodeTime now{};        ///< Of a kv-node.
   uint64_t process = 0;  ///< A random number that the process drew at its start.
-  KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 2;
+  std::string padding = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// The first message of a frame between daemons (wire/frame_codec.h): the member that sends the

@@ -274,10 +274,15 @@ struct RegisterStep {
   kv::Ballot parent;
   /// For prepare: asks for the ancestors of the held record, down to this ballot.
   kv::Ballot oldest_in_doubt;
-  /// For accept: it is about an intent, and adds no value. A full disk does not refuse it.
+  /// For accept: it is about an intent, adds no value, and has no majority without the replicas
+  /// whose disks are full. So they do not refuse it.
   bool settles = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
+  /// For prepare and accept: the round makes a new lock, which needs space
+  /// (node/core/lock_space.h).
+  bool locks = false;
+  uint64_t locked_value_bytes = 0;  ///< For prepare: the size of that transaction's new value.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 5;
 };
 
 struct RegisterTold {

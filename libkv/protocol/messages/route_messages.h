@@ -12,8 +12,10 @@ namespace kv::msg {
 /// Asks a coordinator for its identity and its clock. Answered by Routes.
 struct GetRoutes {
   RequestId id = 0;
-  bool with_ring = false;  ///< The reply is to have the ring, too.
-  KV_FIELDS(a, b)
+  bool with_ring = false;    ///< The reply is to have the ring, too.
+  std::string padding = {};  ///< The reply returns it (transport/probation.h).
+  KV_FIELDS(a, b, c)
+  static constexpr size_t kLaterFields = 1;
 };
 
 struct RouteMember {
@@ -77,8 +79,10 @@ struct Routes {
   /// One more than the requests of all clients since the coordinator's start. Zero before 0.6.0.
   uint64_t requests = 0;
   bool is_saturated = false;  ///< It is short of processor time.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 2;
+  MemberNumber suspect = 0;   ///< The only nearby member whose link seems to be bad, or 0.
+  std::string padding = {};
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
+  static constexpr size_t kLaterFields = 4;
 };
 
 }  // namespace kv::msg

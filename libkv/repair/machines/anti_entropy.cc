@@ -301,6 +301,8 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     // Another first look would postpone the second, and frequent ones would prevent it.
     const auto doubt = doubts_.find(task);
     if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
+    const auto rest = rests_.find(task);
+    if (rest != rests_.end() && now < rest->second && is_with_full_disk(task)) continue;
     begin(task, now, actions);
   }
 }
@@ -324,13 +326,27 @@ void AntiEntropy::look_again_if_due(Instant now) {
 
 /// True if the own copy has lost data, and another one is on a disk that takes no values.
 bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const {
-  const auto is_full = [this](MemberNumber member) {
-    const auto seen = view_.liveness.find(member);
-    return seen != view_.liveness.end() && (seen->second.daemons_up & kNodeIsFull) != 0;
-  };
+  const auto is_full = [this](MemberNumber member) { return view_.has_full_disk(member); };
   return refills_.has_lost_data(partition) && refills_.contains(partition) &&
          peers_.filled_slot(partition) == nullptr &&
          std::ranges::any_of(peers_.other_slots(partition), is_full);
+}
+
+/// Fills and refills are left out, because they may need what the full disk has.
+bool AntiEntropy::is_with_full_disk(const RepairTask& task) const {
+  return (view_.has_full_disk(task.one) || view_.has_full_disk(task.other)) &&
+         !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
+}
+
+/// Each exchange with a full disk reads all the values that it has missed, and delivers only the
+/// tombstones. So these exchanges together get about a tenth of the time.
+void AntiEntropy::rest_beside_full_disk(const Running& ended, Instant now) {
+  std::erase_if(rests_, [now](const auto& each) { return each.second <= now; });
+  const bool is_unfinished = ended.exchange->leaves_peer_behind() ||
+                             ended.exchange->state() == PartitionExchange::State::failed;
+  if (!is_unfinished || !is_with_full_disk(ended.task)) return;
+  const Duration rest = 10 * (std::ssize(rests_) + 1) * (now - ended.started);
+  rests_[ended.task] = now + std::min(rest, 12 * settings_.interval);
 }
 
 void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* actions) {
@@ -356,7 +372,7 @@ void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* acti
     exchange->refill_without_rounds();
   exchange->copy_tables_at(&copy_pace_);
   exchange->start(actions);
-  running_.push_back({std::move(exchange), task, began});
+  running_.push_back({std::move(exchange), task, began, now});
 }
 
 PartitionExchange* AntiEntropy::awaiting(msg::RequestId id) {
@@ -413,6 +429,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     }
     const Running ended = std::move(running_[i]);
     running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
+    rest_beside_full_disk(ended, now);
     counters_.records_moved += ended.exchange->records_moved();
     counters_.records_streamed += ended.exchange->records_streamed();
     if (peers_.is_between_dcs(ended.task))

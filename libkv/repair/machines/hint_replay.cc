@@ -15,7 +15,9 @@ void HintReplay::on_view(const View& view, Instant now, RepairActions* actions) 
   // Somebody came back, or owners changed: do not wait for the interval.
   bool is_news = view.epoch() != view_.epoch();
   for (const auto& [member, state] : view.liveness)
-    is_news |= state.is_up(DaemonKind::node) && !view_.is_up(member, DaemonKind::node);
+    is_news |= state.is_up(DaemonKind::node) &&
+               (!view_.is_up(member, DaemonKind::node) ||
+                view_.has_full_disk(member) != view.has_full_disk(member));
   if (is_news) {
     wake_ = now;
     vain_version_.reset();
@@ -94,8 +96,10 @@ void HintReplay::plan(msg::Hint hint) {
     if (slot == of_slot.end() && KV_PLANTED(hint_for_one_of_all)) needs = {*all.begin()};
     targets.insert(needs.begin(), needs.end());
   }
+  const bool has_value = waiting.hint.record.value_bytes() > 0;
   for (const MemberNumber target : targets)
-    if (view_.is_up(target, DaemonKind::node)) to_send_.emplace_back(index, target);
+    if (view_.is_up(target, DaemonKind::node) && !(has_value && view_.has_full_disk(target)))
+      to_send_.emplace_back(index, target);
   page_.push_back(std::move(waiting));
 }
 

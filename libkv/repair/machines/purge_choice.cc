@@ -43,7 +43,7 @@ void select_keyspaces(const ClusterMap& map, const msg::DeadRecords& due, PurgeC
 }  // namespace
 
 const char* to_string(PurgeObstacle::Kind kind) {
-  constexpr const char* kNames[] = {"away", "hints", "refilling", "voters"};
+  constexpr const char* kNames[] = {"away", "hints", "refilling", "voters", "full", "silent"};
   return kNames[static_cast<size_t>(kind)];
 }
 
@@ -58,6 +58,7 @@ std::optional<PurgeChoice> choose_purge(const PurgeFacts& facts, const msg::Dead
                                         std::set<PurgeObstacle>* obstacles) {
   const PartitionRow& row = *facts.map.row(due.partition);
   PurgeChoice choice;
+  if (!facts.may_raise_rounds) choice.scope = PurgeScope::values;
   choice.listers = holders_of(row.slots);
   for (const MemberNumber member : members_of(row)) {
     const auto kind = obstacle_at(facts, member, due.partition);

@@ -29,6 +29,8 @@ struct PurgeObstacle {
     hints,      ///< It has hints to deliver first.
     refilling,  ///< Its replica is behind.
     voters,     ///< A change of the map was not agreed. There is no member.
+    full,       ///< Its disk is full, so it has missed records that are dead by now.
+    silent,     ///< It is up, but has recently left a question unanswered.
   };
   Kind kind = Kind::away;
   MemberNumber member = 0;
@@ -52,6 +54,7 @@ struct PurgeFacts {
   const PurgeStatuses& statuses;
   const PurgeStatuses& earlier;  ///< Hints and lags are obstacles only if these have them, too.
   bool may_close_for_cp = true;
+  bool may_raise_rounds = true;
 };
 
 /// Returns the slots, successors, fallbacks and leaving members of the row.

@@ -8,6 +8,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/model/value_strip.h"
 #include "libkv/repair/machines/pace.h"
 #include "libkv/ring/slot_members.h"
 
@@ -16,6 +17,8 @@ namespace kv {
 namespace {
 
 constexpr Duration kRoundsPoll = 20ms;
+/// A connection has stalled for more than a second after this many retransmission timeouts.
+constexpr unsigned kStalledTimeouts = 3;
 
 void unite(std::vector<KeyspaceId>* into, const std::vector<KeyspaceId>& more) {
   into->insert(into->end(), more.begin(), more.end());
@@ -27,16 +30,15 @@ bool contains_kind(const std::set<PurgeObstacle>& obstacles, PurgeObstacle::Kind
   return std::ranges::count(obstacles, kind, &PurgeObstacle::kind) > 0;
 }
 
+auto order_of(const msg::KeyDigest& key) {
+  return std::make_tuple(key.keyspace, key.key.view(), key.digest.high, key.digest.low);
+}
+
 /// The keys that both lists have with the same digest. Both are in key order.
 std::vector<msg::KeyDigest> common(const std::vector<msg::KeyDigest>& a,
                                    const std::vector<msg::KeyDigest>& b) {
-  const auto order = [](const msg::KeyDigest& key) {
-    return std::make_tuple(key.keyspace, key.key.view(), key.digest.high, key.digest.low);
-  };
   std::vector<msg::KeyDigest> both;
-  std::set_intersection(
-      a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(both),
-      [&order](const auto& one, const auto& other) { return order(one) < order(other); });
+  std::ranges::set_intersection(a, b, std::back_inserter(both), {}, order_of, order_of);
   return both;
 }
 
@@ -51,15 +53,30 @@ void Purger::rest(Instant now, Duration pause) {
   wake_ = now + (passes_left_ > 0 ? std::min(pause, settings_.retry_interval) : pause);
 }
 
+bool Purger::is_present(MemberNumber member) const {
+  return view_.is_up(member, DaemonKind::node) && !silent_.contains(member);
+}
+
+void Purger::stop_waiting_for_absent(Instant now) {
+  const auto is_absent = [this](const auto& each) { return !is_present(each.second.member); };
+  if (phase_ == Phase::looking ? std::erase_if(asked_, is_absent) > 0 && asked_.empty()
+                               : std::ranges::any_of(asked_, is_absent))
+    wake_ = now;
+}
+
+/// Otherwise each run would wait for them again, and then leave out their partitions.
+void Purger::note_unanswered(Instant now) {
+  if (now - step_began_ < settings_.answer_timeout || phase_ == Phase::draining) return;
+  for (const auto& [id, question] : asked_) silent_[question.member] = now + 6 * settings_.interval;
+  stop_waiting_for_absent(now);
+}
+
 void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
   view_ = view;
-  // The answer of a member that has gone down is not worth waiting for.
-  const auto is_down = [this](const auto& each) {
-    return !view_.is_up(each.second.member, DaemonKind::node);
-  };
-  if (phase_ == Phase::looking ? std::erase_if(asked_, is_down) > 0 && asked_.empty()
-                               : std::ranges::any_of(asked_, is_down))
-    wake_ = now;
+  // A member that was down is asked as soon as it is back.
+  std::erase_if(silent_,
+                [&](const auto& each) { return !view.is_up(each.first, DaemonKind::node); });
+  stop_waiting_for_absent(now);
   if (runs_.empty()) return;
   std::erase_if(runs_, [this](const auto& entry) {
     const PartitionRow* row = view_.map->row(entry.first);
@@ -77,6 +94,7 @@ void Purger::on_view(const View& view, Instant now, RepairActions* actions) {
 
 void Purger::on_tick(Instant now, RepairActions* actions) {
   if (now < wake_) return;
+  note_unanswered(now);
   const bool may_give_up =
       phase_ != Phase::resting && phase_ != Phase::stripping && phase_ != Phase::dropping;
   if (may_give_up && now >= run_until_) return rest(now, settings_.interval);
@@ -100,10 +118,15 @@ void Purger::on_tick(Instant now, RepairActions* actions) {
 }
 
 /// The time that an answer spends on a slow link counts neither for the step nor for the run.
-void Purger::on_transfers(const Transfers& transfers) {
+void Purger::on_transfers(const Transfers& transfers, Instant now) {
   for (const auto& [id, question] : asked_) {
     const Instant until = transfers.busy_until(question.member);
     if (until > wake_) run_until_ += until - std::exchange(wake_, until);
+  }
+  for (const auto& [member, link] : transfers.links) {
+    if (link.timeouts < kStalledTimeouts || !view_.is_up(member, DaemonKind::node)) continue;
+    silent_[member] = now + settings_.answer_timeout;
+    stop_waiting_for_absent(now);
   }
 }
 
@@ -111,6 +134,7 @@ void Purger::on_transfers(const Transfers& transfers) {
 
 void Purger::look(Instant now, RepairActions* actions) {
   wake_ = now + settings_.interval;
+  std::erase_if(silent_, [now](const auto& each) { return each.second <= now; });
   share_ = own_share();
   if (!share_.any()) {
     obstacles_.clear();
@@ -132,6 +156,14 @@ void Purger::look(Instant now, RepairActions* actions) {
 PurgeShare Purger::own_share() const {
   if (settings_.always_leads && view_.map) return PurgeShare::whole();
   const PurgeShare share = PurgeShare::of(view_, self_, settings_.members_per_leader);
+  // A leader behind a bad link gets nothing done, so the next member in line stands in. If several
+  // members are silent, that link is probably this member's own.
+  if (!share.any() && silent_.size() == 1) {
+    View view = view_;
+    view.liveness.erase(silent_.begin()->first);
+    if (PurgeShare::of(view, self_, settings_.members_per_leader).any())
+      return PurgeShare::of(view_, silent_.begin()->first, settings_.members_per_leader);
+  }
   // A member of an earlier version leads nothing unless it is the first.
   const bool are_all_new = std::ranges::all_of(
       earlier_words_, [](const auto& each) { return each.second.purges_in_part; });
@@ -169,11 +201,12 @@ void Purger::advance_asked_pass(Instant now) {
 
 void Purger::ask_all(Instant now, RepairActions* actions) {
   words_.clear();
+  step_began_ = now;
   asked_.clear();
   wake_ =
       now + (phase_ == Phase::looking ? settings_.answer_timeout : settings_.retry_interval * 4);
   for (const MemberInfo& member : view_.map->members) {
-    if (!view_.is_up(member.number, DaemonKind::node)) continue;
+    if (!is_present(member.number)) continue;
     const msg::RequestId id = ids_.next();
     asked_[id] = {member.number, {}, view_.epoch()};
     actions->sends.push_back({member.number, msg::PurgeStatus{id, view_.epoch()}});
@@ -183,6 +216,7 @@ void Purger::ask_all(Instant now, RepairActions* actions) {
 void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActions* actions) {
   const auto asked = asked_.find(told.id);
   if (asked == asked_.end()) return;
+  have_answered_.insert(asked->second.member);
   if (told.answer == Answer::ok) words_[asked->second.member] = told;
   actions->to_agree.insert(actions->to_agree.end(), told.old_intents.begin(),
                            told.old_intents.end());
@@ -232,19 +266,22 @@ std::vector<msg::DeadRecords> Purger::partitions_due() const {
 
 void Purger::choose(Instant now, RepairActions* actions) {
   obstacles_.clear();
-  // A kv-node that is up and silent is of the first release, and would lose the rounds.
-  for (const auto& [id, question] : asked_)
-    obstacles_.insert({PurgeObstacle::Kind::away, question.member});
   asked_.clear();
-  if (!obstacles_.empty()) return give_up_pass(now);
+  // A kv-node that has never answered may be of the first release, which would lose the rounds.
+  for (const auto& [member, until] : silent_)
+    if (!have_answered_.contains(member)) obstacles_.insert({PurgeObstacle::Kind::away, member});
   std::erase_if(cursors_,
                 [this](const auto& each) { return view_.map->row(each.first) == nullptr; });
   const PurgeStatuses earlier = std::exchange(earlier_words_, words_);
-  const PurgeFacts facts{*view_.map, words_, earlier, now >= cp_refused_until_};
+  const PurgeFacts facts{*view_.map, words_, earlier, now >= cp_refused_until_, obstacles_.empty()};
   uint64_t total = 0, all = 0;
   for (msg::DeadRecords& due : partitions_due()) {
     const PartitionKey partition = due.partition;
-    std::optional<PurgeChoice> choice = choose_purge(facts, due, &obstacles_);
+    // A purge that keeps failing must not keep the expired values, too.
+    std::optional<PurgeChoice> choice;
+    if (undrained_.erase(partition) > 0 && !pass_.contains(partition))
+      choice = choose_purge({facts.map, words_, earlier, false, false}, due, &obstacles_);
+    if (!choice) choice = choose_purge(facts, due, &obstacles_);
     if (!choice) {
       pass_.erase(partition);
       cursors_.erase(partition);
@@ -261,10 +298,7 @@ void Purger::choose(Instant now, RepairActions* actions) {
                         .is_of_pass = pass_.contains(partition)};
     to_list_.push_back(partition);
   }
-  // Hints wait for the member that is away, so that one is the obstacle.
-  if (contains_kind(obstacles_, PurgeObstacle::Kind::away))
-    std::erase_if(obstacles_,
-                  [](const auto& each) { return each.kind == PurgeObstacle::Kind::hints; });
+  name_causes();
   is_unagreed_ &= !runs_.empty();
   if (is_unagreed_) obstacles_.insert({PurgeObstacle::Kind::voters});
   if (passes_left_ > 0) asked_obstacles_.insert(obstacles_.begin(), obstacles_.end());
@@ -280,6 +314,21 @@ void Purger::choose(Instant now, RepairActions* actions) {
   if (runs_.empty()) return rest(now, settings_.interval);
   phase_ = Phase::listing;
   list_more(now, actions);
+}
+
+/// Hints wait for a member that is away or full, so that one is the obstacle.
+void Purger::name_causes() {
+  using enum PurgeObstacle::Kind;
+  for (const auto& [member, word] : words_)
+    if (view_.has_full_disk(member) && contains_kind(obstacles_, hints))
+      obstacles_.insert({full, member});
+  if (contains_kind(obstacles_, away) || contains_kind(obstacles_, full))
+    std::erase_if(obstacles_, [](const PurgeObstacle& each) {
+      return each.kind == PurgeObstacle::Kind::hints;
+    });
+  for (const auto& [member, until] : silent_)
+    if (have_answered_.contains(member) && obstacles_.erase({away, member}) > 0)
+      obstacles_.insert({silent, member});
 }
 
 /// Ends the run, and with it a purge that an admin has asked for.
@@ -337,6 +386,7 @@ void Purger::ask_for_lists(const PartitionKey& partition, Run* run, RepairAction
     ask.id = ids_.next();
     asked_[ask.id] = {member, partition, view_.epoch()};
     ++run->lists_missing;
+    if (view_.has_full_disk(member)) run->full.push_back(member);
     actions->sends.push_back({member, ask});
   }
 }
@@ -358,25 +408,75 @@ void Purger::on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions
         asked_obstacles_.insert({PurgeObstacle::Kind::refilling, question.member});
       runs_.erase(run);
     } else {
-      Run& listed = run->second;
-      if (told.end.key.empty() && !told.keys.empty())
-        told.end = {told.keys.back().keyspace, told.keys.back().key};
-      if (const Name end(told.end.keyspace, told.end.key.view()); told.more)
-        listed.end = std::min(listed.end.value_or(end), end);
-      const bool is_first = !listed.agreed;  // The others list the same.
-      for (size_t i = 0; is_first && i < told.to_agree.size(); ++i) {
-        const uint32_t bytes = i < told.to_agree_bytes.size() ? told.to_agree_bytes[i] : 0;
-        actions->to_expire.push_back({std::move(told.to_agree[i]), bytes});
-        ++rounds_;
-        rounds_until_ = now + settings_.run_max;
-      }
-      listed.agreed = listed.agreed && !KV_PLANTED(purge_unagreed)
-                          ? common(*listed.agreed, told.keys)
-                          : std::move(told.keys);
-      if (--listed.lists_missing == 0 && listed.agreed->empty()) move_cursor(run->first, listed);
+      take_list(question, std::move(told), now, actions);
     }
   }
   if (asked_.empty() && !gives_way(now)) list_more(now, actions);
+}
+
+void Purger::take_list(const Question& question, msg::LeafKeysTold told, Instant now,
+                       RepairActions* actions) {
+  Run& run = runs_.at(question.partition);
+  if (told.end.key.empty() && !told.keys.empty())
+    told.end = {told.keys.back().keyspace, told.keys.back().key};
+  if (const Name end(told.end.keyspace, told.end.key.view()); told.more)
+    run.end = std::min(run.end.value_or(end), end);
+  // A full replica may list old values, whose successors no round can store there.
+  if (contains(run.full, question.member) && run.full.size() < run.choice.listers.size()) {
+    if (run.is_of_pass && !told.to_agree.empty())
+      asked_obstacles_.insert({PurgeObstacle::Kind::full, question.member});
+    told.to_agree.clear();
+  }
+  for (size_t i = 0; i < told.to_agree.size(); ++i) {
+    if (!run.expiring.emplace(told.to_agree[i].keyspace, told.to_agree[i].key.view()).second)
+      continue;
+    const uint32_t bytes = i < told.to_agree_bytes.size() ? told.to_agree_bytes[i] : 0;
+    actions->to_expire.push_back({std::move(told.to_agree[i]), bytes});
+    ++rounds_;
+    rounds_until_ = now + settings_.run_max;
+  }
+  const auto& slots = view_.map->row(question.partition)->slots;
+  if (std::ranges::count(slots, question.member, &Slot::owner) > 0)
+    run.owners_keys.insert(run.owners_keys.end(), told.keys.begin(), told.keys.end());
+  run.agreed = run.agreed && !KV_PLANTED(purge_unagreed) ? common(*run.agreed, told.keys)
+                                                         : std::move(told.keys);
+  if (--run.lists_missing > 0) return;
+  run.expiring.clear();
+  if (run.agreed->empty()) move_cursor(question.partition, run);
+  strip_unagreed(question.partition, &run);
+}
+
+/// A kv-node ignores the request to strip a cp record, or one that was listed to be trimmed.
+void Purger::strip_unagreed(const PartitionKey& partition, Run* run) {
+  std::vector<msg::KeyDigest> keys = std::exchange(run->owners_keys, {});
+  const size_t slots = view_.map->row(partition)->slots.size();
+  const size_t majority = slots / 2 + 1;
+  const auto can_strip = [this](MemberNumber member) {
+    return words_.contains(member) && words_.at(member).purges_in_part;
+  };
+  if (keys.size() == slots * run->agreed->size() && run->choice.listers.size() == slots) return;
+  if (!std::ranges::all_of(run->choice.listers, can_strip) || KV_PLANTED(wait_for_full_disks))
+    return;
+  std::ranges::sort(keys, {}, order_of);
+  std::vector<msg::KeyDigest> to_strip;
+  bool is_any_left = false;
+  for (size_t i = 0, copies = 0; i < keys.size(); i += copies) {
+    const msg::KeyDigest& key = keys[i];
+    if (run->end && Name(key.keyspace, key.key.view()) > *run->end) break;
+    copies = std::ranges::equal_range(keys, order_of(key), {}, order_of).size();
+    if (std::ranges::binary_search(*run->agreed, order_of(key), {}, order_of)) continue;
+    is_any_left = true;
+    if (copies < majority) continue;
+    to_strip.push_back(key);
+    if (!contains(run->choice.expired_only, key.keyspace))
+      to_strip.back().digest = strip_digest(key.digest);
+  }
+  if (!is_any_left) return;
+  add_pages(partition, to_strip, run->choice.listers);
+  for (const MemberNumber member : run->full) {
+    obstacles_.insert({PurgeObstacle::Kind::full, member});
+    if (run->is_of_pass) asked_obstacles_.insert({PurgeObstacle::Kind::full, member});
+  }
 }
 
 void Purger::move_cursor(const PartitionKey& partition, const Run& run) {
@@ -510,12 +610,15 @@ void Purger::judge_drained(Instant now, RepairActions* actions) {
   asked_.clear();
   // Hints usually go within a second or two. A few partitions must not hold up the others for
   // longer.
-  const Duration patience =
-      waiting == runs_.size() && !hurries() ? settings_.run_max / 2 : settings_.run_max / 24;
+  const Duration patience = waiting == runs_.size() && !hurries() && silent_.empty()
+                                ? settings_.run_max / 2
+                                : settings_.run_max / 24;
   if (waiting > 0 && now + settings_.run_max - patience < run_until_) {
     wake_ = now + settings_.retry_interval;
     return;
   }
+  for (const auto& entry : runs_)
+    if (waits(entry)) undrained_.insert(entry.first);
   std::erase_if(runs_, waits);
   if (KV_PLANTED(drop_before_the_floor)) return drop(now, actions);
   begin_step(Phase::closing, now, actions);
@@ -576,10 +679,13 @@ void Purger::drop_more(Instant now, RepairActions* actions) {
 }
 
 void Purger::skip_pages_of_the_silent() {
-  for (const auto& asked : std::exchange(asked_, {}))
+  for (const auto& asked : std::exchange(asked_, {})) {
+    if (is_present(asked.second.member)) continue;
+    if (passes_left_ > 0) asked_obstacles_.insert({PurgeObstacle::Kind::away, asked.second.member});
     std::erase_if(to_drop_, [&](const Page& page) {
       return contains(page.holders, asked.second.member) && !KV_PLANTED(wait_for_the_silent);
     });
+  }
 }
 
 void Purger::on_done(const msg::Done& done, Instant now, RepairActions* actions) {

@@ -12,6 +12,10 @@
 //   closing     a map change makes the round the floor: records that were read before are refused
 //   dropping    each slot drops the agreed records that are still the same
 //
+// A member that half works must not keep expired values on the other disks. One that is up but
+// silent counts as absent for a while. One with a full disk or a bad link lacks some records, so
+// those that only a majority lists are stripped; anti-entropy then brings it the tombstones.
+//
 // Long clocks are listed, agreed and trimmed alike (model/clock_trim.h).
 //
 // An expired cp value needs a round first (round_queue.h), and a later run purges its tombstone.
@@ -67,7 +71,7 @@ class Purger {
 
   void on_view(const View& view, Instant now, RepairActions* actions);
   void on_tick(Instant now, RepairActions* actions);
-  void on_transfers(const Transfers& transfers);
+  void on_transfers(const Transfers& transfers, Instant now);
   void on_status(const msg::PurgeStatusTold& told, Instant now, RepairActions* actions);
   void on_keys(msg::LeafKeysTold told, Instant now, RepairActions* actions);
   void on_proposed(const msg::Proposed& proposed, Instant now);
@@ -106,6 +110,10 @@ class Purger {
     std::optional<Name> end = {};
     msg::DeadRecords due = {};
     bool is_of_pass = false;
+    std::vector<MemberNumber> full = {};  ///< The listers whose disk is full.
+    // These two are kept until the last list has come.
+    std::vector<msg::KeyDigest> owners_keys = {};  ///< The owners' lists together.
+    std::set<Name> expiring = {};                  ///< The cp keys whose rounds are queued.
   };
   struct Cursor {
     Name after;
@@ -121,16 +129,23 @@ class Purger {
     Epoch epoch = 0;
   };
 
+  bool is_present(MemberNumber member) const;
+  void stop_waiting_for_absent(Instant now);
+  void note_unanswered(Instant now);
   void look(Instant now, RepairActions* actions);
   void ask_all(Instant now, RepairActions* actions);
   void choose(Instant now, RepairActions* actions);
   std::vector<msg::DeadRecords> partitions_due() const;
   void advance_asked_pass(Instant now);
+  void name_causes();
   void give_up_pass(Instant now);
   Duration pause_after_run() const;
   size_t steps_at_once() const;
   void list_more(Instant now, RepairActions* actions);
   void ask_for_lists(const PartitionKey& partition, Run* run, RepairActions* actions);
+  void take_list(const Question& question, msg::LeafKeysTold told, Instant now,
+                 RepairActions* actions);
+  void strip_unagreed(const PartitionKey& partition, Run* run);
   void end_listing(Instant now, RepairActions* actions);
   void add_pages(const PartitionKey& partition, const std::vector<msg::KeyDigest>& keys,
                  const std::vector<MemberNumber>& holders);
@@ -155,10 +170,13 @@ class Purger {
   Instant wake_{};
   Instant run_until_{};
   std::map<msg::RequestId, Question> asked_;
+  std::map<MemberNumber, Instant> silent_;  // They count as absent until then.
+  std::set<MemberNumber> have_answered_;
   PurgeShare share_;
   PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.
   std::map<PartitionKey, Run> runs_;
   std::deque<PartitionKey> to_list_;
+  std::set<PartitionKey> undrained_;        // Their last run has ended while draining.
   std::map<PartitionKey, Cursor> cursors_;  // Where the next run goes on in a large partition.
   msg::RequestId proposal_ = 0;
   std::deque<Page> to_drop_;

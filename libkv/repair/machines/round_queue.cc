@@ -15,6 +15,8 @@ constexpr uint64_t kRoundBytesAtOnce = 2U << 20;
 /// After so many failures in a row, the expired keys that wait are given up.
 constexpr size_t kFailuresMax = 32;
 constexpr Duration kRoundTime = 5s;
+/// After a failed round, the coordinators of the other replicas are preferred for this time.
+constexpr Duration kCoordinatorAvoidedFor = 60s;
 
 }  // namespace
 
@@ -24,7 +26,10 @@ MemberNumber RoundQueue::coordinator_for(const View& view, const msg::KeyName& k
   };
   if (const Keyspace* keyspace = view.map->keyspace(key.keyspace)) {
     const PartitionId partition = partition_of(*keyspace, key.key.view(), view.map->partition_bits);
-    for (const Slot& slot : view.map->row({keyspace->placement, partition})->slots)
+    const std::vector<Slot>& slots = view.map->row({keyspace->placement, partition})->slots;
+    for (const Slot& slot : slots)
+      if (runs(slot.owner) && !avoided_.contains(slot.owner)) return slot.owner;
+    for (const Slot& slot : slots)
       if (runs(slot.owner)) return slot.owner;
   }
   for (const MemberInfo& member : view.map->members)
@@ -47,6 +52,7 @@ void RoundQueue::end(std::map<msg::RequestId, Running>::iterator get, bool has_f
   queue.running_bytes -= get->second.bytes;
   queue.failures = has_failed ? queue.failures + 1 : 0;
   if (queue.failures >= kFailuresMax) queue.to_expire.clear();
+  if (has_failed) avoided_[get->second.coordinator] = get->second.until + kCoordinatorAvoidedFor;
   running_.erase(get);
 }
 
@@ -62,6 +68,7 @@ std::vector<RoundQueue::Get> RoundQueue::take_gets(const View& view, Instant now
     queues_[running_.begin()->second.coordinator].to_expire.clear();
     end(running_.begin(), true);
   }
+  std::erase_if(avoided_, [now](const auto& each) { return each.second <= now; });
   std::vector<Get> gets;
   for (auto& [coordinator, queue] : queues_) {
     while (!(queue.to_agree.empty() && queue.to_expire.empty()) &&

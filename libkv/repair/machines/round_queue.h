@@ -58,6 +58,7 @@ class RoundQueue {
 
   const MemberNumber self_;
   std::map<MemberNumber, Queue> queues_;
+  std::map<MemberNumber, Instant> avoided_;
   std::map<msg::RequestId, Running> running_;  // The oldest is first.
   msg::RequestId last_id_ = 0;
 };

@@ -205,6 +205,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kv_member_impaired{job="kv",member="1",cause="slow"}', values: '0x12 1 0x10'}
+      - {series: 'kv_member_impaired{job="kv",member="2",cause="link"}', values: '0x5 1x7 0 1x10'}
+    alert_rule_test:
+      - {alertname: KvMemberImpaired, eval_time: 7m}
+      - alertname: KvMemberImpaired
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {job: kv, severity: warning, member: "2", cause: link}
+            exp_annotations:
+              summary: Member 2 runs, but is impaired (link).
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#symptoms
+
+  - interval: 1m
+    input_series:
       - {series: 'kv_cluster_proof_age_seconds{job="kv"}', values: '0+60x480'}
       - {series: 'kv_cluster_replicas_unproven{job="kv"}', values: '0x480'}
     alert_rule_test:

@@ -86,6 +86,7 @@ struct RoutedClient {
   void answer(size_t coordinator, const msg::GetRoutes& probe) {
     ++probes;
     const MemberNumber member = member_at(coordinator);
+    if (member == loses_large_packets && probe.padding.size() > 1400) frozen.insert(member);
     if (!connect(coordinator) || frozen.contains(member) || old.contains(member)) return;
     msg::Routes routes;
     routes.id = probe.id;
@@ -176,7 +177,7 @@ struct RoutedClient {
   Random random{1};
   Instant now{1s};
   std::set<MemberNumber> unreachable, frozen, isolated, minority, old;
-  MemberNumber own_host = 0;
+  MemberNumber own_host = 0, loses_large_packets = 0;
   std::function<void(msg::Routes&)> alter = [](msg::Routes&) {};
   std::set<size_t> open;
   size_t waiting = 1000;  ///< Further requests, which make it a heavy client.
@@ -637,6 +638,40 @@ TEST(Router, ASilentCoordinatorIsLeftBeforeATryEndsAndIsUsedAgainLater) {
   EXPECT_EQ(client.router.begin(put, client.now), first) << "a pause must not reorder a key's puts";
   client.frozen = {};
   client.pass(2s);
+  EXPECT_EQ(client.load<msg::ClientPut>().size(), 6U);
+}
+
+TEST(Router, ANewConnectionDoesNotRestoreTrustInALinkThatLosesLargePackets) {
+  RoutedClient client(routed_map(6));
+  client.load();
+  client.loses_large_packets = 5;
+  client.frozen = {5};
+  client.load<msg::ClientPut>();
+  const auto reconnect = [&client] {
+    client.frozen = {};
+    for (const size_t coordinator : std::set(client.open))
+      if (client.member_at(coordinator) == 5) client.close(coordinator);
+  };
+  client.setbacks = 0;
+  for (int i = 0; i < 3; ++i) {
+    reconnect();
+    EXPECT_FALSE(client.load<msg::ClientPut>(10'000, 1ms).contains(5));
+  }
+  EXPECT_EQ(client.setbacks, 0U);
+  client.loses_large_packets = 0;
+  reconnect();
+  EXPECT_FALSE(client.load<msg::ClientPut>(5000, 1ms).contains(5)) << "relapses need more trials";
+  EXPECT_TRUE(client.load<msg::ClientPut>(10'000, 1ms).contains(5));
+}
+
+TEST(Router, AMemberThatOthersSuspectIsAvoidedFromTheStart) {
+  RoutedClient client(routed_map(6));
+  client.alter = [](msg::Routes& routes) { routes.suspect = routes.member == 5 ? 1 : 5; };
+  const Shares shares = client.load<msg::ClientPut>(20'000, 1ms);
+  EXPECT_EQ(shares.size(), 5U);
+  EXPECT_FALSE(shares.contains(5));
+  client.alter = [](msg::Routes&) {};
+  client.pass(10s);
   EXPECT_EQ(client.load<msg::ClientPut>().size(), 6U);
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/settled.h"
 #include "libkv/command/status/slow_members.h"
 #include "tests/unit/command/status/survey_sample.h"
@@ -189,6 +190,33 @@ TEST(SlowMembers, DistanceIsNoSlowness) {
   rows[1].set("dc", "far");
   survey.ring.set("members", Report::array().append(rows[0]).append(rows[1]).append(rows[2]));
   EXPECT_TRUE(slow_members(survey).empty());
+}
+
+void report_stalls(ClusterSurvey& survey, MemberNumber observer,
+                   const std::vector<unsigned>& members, unsigned stalls, unsigned losses) {
+  Report links = Report::array();
+  for (const unsigned member : members)
+    links.append(
+        Report::object().set("member", member).set("stalls", stalls).set("losses", losses));
+  daemon_of(survey, observer, "coordinator")->set("stalling", std::move(links));
+}
+
+TEST(Impairments, TheMemberBehindABadLinkIsNamedAndNotThoseThatItAccuses) {
+  ClusterSurvey survey = sample_survey();
+  report_stalls(survey, 1, {2}, 1, 1);
+  EXPECT_TRUE(impairments(survey).empty()) << "a single cut has healed";
+  report_stalls(survey, 1, {2}, 3, 3);
+  report_stalls(survey, 2, {1, 3}, 3, 3);
+  ASSERT_EQ(impairments(survey).size(), 1U);
+  EXPECT_EQ(impairments(survey)[0].member, 2);
+  EXPECT_NE(verdict_text(status_of(survey)).find("A link loses packets"), std::string::npos);
+}
+
+TEST(Impairments, AnEvenlyBusyClusterHasNone) {
+  ClusterSurvey survey = sample_survey();
+  report_stalls(survey, 1, {2}, 5, 0);
+  report_stalls(survey, 2, {3}, 5, 0);
+  EXPECT_TRUE(impairments(survey).empty());
 }
 
 }  // namespace

@@ -133,6 +133,39 @@ TEST_F(PurgerTest, WhatAllSlotsListAlikeIsDropped) {
   EXPECT_TRUE(waits_for().empty());
 }
 
+TEST_F(PurgerTest, WhatAFullMemberHasMissedIsStrippedAndNotDropped) {
+  up_[slots_[0]].daemons_up |= kNodeIsFull;
+  purges_in_part_ = true;
+  dead_[slots_[0]] = {key("all"), key("newer", 2)};
+  dead_[slots_[1]] = {key("all"), key("missed"), key("newer")};
+  dead_[slots_[2]] = {key("all"), key("missed"), key("newer"), key("single")};
+  look();
+  pass(10s);
+  for (const MemberNumber slot : slots_) {
+    EXPECT_EQ(dropped_[slot], std::vector<std::string>{"all"});
+    EXPECT_EQ(stripped_[slot], (std::vector<std::string>{"missed", "newer"}));
+  }
+  EXPECT_EQ(machine_.obstacles(),
+            (std::set<PurgeObstacle>{{PurgeObstacle::Kind::full, slots_[0]}}));
+}
+
+TEST_F(PurgerTest, AMemberThatFallsSilentCountsAsAbsentForAWhile) {
+  look();
+  pass(10s);
+  kill_keys_of_both_kinds();
+  silent_ = slots_[1];
+  look();
+  pass(10s);
+  pass(30s);
+  EXPECT_EQ(stripped_.size(), 2U);
+  EXPECT_TRUE(dropped_.empty());
+  EXPECT_EQ(machine_.obstacles(),
+            (std::set<PurgeObstacle>{{PurgeObstacle::Kind::silent, silent_}}));
+  silent_ = 0;
+  pass(60s);
+  EXPECT_EQ(dropped_.size(), 3U);
+}
+
 TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
   dead_[slots_[0]] = {key("a")};
   look();
@@ -257,7 +290,7 @@ TEST_F(PurgerTest, PagesOfAMemberThatFallsSilentAreLeftToTheNextRun) {
   EXPECT_EQ(machine_.purged(), 250u);
   silent_at_drops_ = 0;
   dropped_.clear();
-  pass(10s);
+  pass(60s);  // The member counts as absent for this time.
   for (const MemberNumber slot : slots_) EXPECT_EQ(dropped_[slot].size(), 500u);
 }
 
