@@ -277,11 +277,7 @@ void Purger::choose(Instant now, RepairActions* actions) {
   uint64_t total = 0, all = 0;
   for (msg::DeadRecords& due : partitions_due()) {
     const PartitionKey partition = due.partition;
-    // A purge that keeps failing must not keep the expired values, too.
-    std::optional<PurgeChoice> choice;
-    if (undrained_.erase(partition) > 0 && !pass_.contains(partition))
-      choice = choose_purge({facts.map, words_, earlier, false, false}, due, &obstacles_);
-    if (!choice) choice = choose_purge(facts, due, &obstacles_);
+    std::optional<PurgeChoice> choice = choose_purge(facts, due, &obstacles_);
     if (!choice) {
       pass_.erase(partition);
       cursors_.erase(partition);
@@ -617,8 +613,6 @@ void Purger::judge_drained(Instant now, RepairActions* actions) {
     wake_ = now + settings_.retry_interval;
     return;
   }
-  for (const auto& entry : runs_)
-    if (waits(entry)) undrained_.insert(entry.first);
   std::erase_if(runs_, waits);
   if (KV_PLANTED(drop_before_the_floor)) return drop(now, actions);
   begin_step(Phase::closing, now, actions);
