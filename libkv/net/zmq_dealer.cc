@@ -137,8 +137,8 @@ void ZmqDealer::take_event(const zmq_event_t& event, Instant now) {
 
 /// An address that answers is tried with every key before the next address has its turn.
 void ZmqDealer::choose_next() {
-  if (failed_handshake_ && keys() > 1) {
-    key_ = (key_ + 1) % keys();
+  if (const size_t count = keys(); failed_handshake_ && count > 1) {
+    key_ = (key_ + 1) % count;
     if (key_ != 0) return;
   }
   address_ = (address_ + 1) % addresses_.size();

@@ -187,8 +187,8 @@ leave_free() {
   for keyspace in default sessions; do
     pages 300 | kv-put --tsv --ttl 1s --keyspace "$keyspace" --timeout 60s
   done
-  has_freed() { kv-repair-now --reclaim --timeout 60s && at_most disk_bytes 10000000; }
-  await 180 has_freed
+  is_reclaimed() { kv-repair-now --reclaim --timeout 60s && at_most disk_bytes 10000000; }
+  await 180 is_reclaimed
   await 60 kv-put --w all --timeout 1s after v
 }
 

@@ -459,7 +459,8 @@ void Purger::strip_unagreed(const PartitionKey& partition, Run* run) {
   for (size_t i = 0, copies = 0; i < keys.size(); i += copies) {
     const msg::KeyDigest& key = keys[i];
     if (run->end && Name(key.keyspace, key.key.view()) > *run->end) break;
-    copies = std::ranges::equal_range(keys, order_of(key), {}, order_of).size();
+    copies = 1;
+    while (i + copies < keys.size() && order_of(keys[i + copies]) == order_of(key)) ++copies;
     if (std::ranges::binary_search(*run->agreed, order_of(key), {}, order_of)) continue;
     is_any_left = true;
     if (copies < majority) continue;

@@ -176,7 +176,6 @@ class Purger {
   PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.
   std::map<PartitionKey, Run> runs_;
   std::deque<PartitionKey> to_list_;
-  std::set<PartitionKey> undrained_;        // Their last run has ended while draining.
   std::map<PartitionKey, Cursor> cursors_;  // Where the next run goes on in a large partition.
   msg::RequestId proposal_ = 0;
   std::deque<Page> to_drop_;
