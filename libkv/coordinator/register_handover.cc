@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "libkv/coordinator/register_desk.h"
-
 namespace kv {
 
 namespace {
@@ -33,15 +31,10 @@ bool RegisterHandover::may_wait_longer(const Waiting& waiting, Instant now) cons
 
 std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace, BytesView key,
                                                         Instant now) const {
-  // A leader behind a bad link keeps the key while it has the latest request, or the next one
-  // would overtake that.
-  const auto [first, end] = handed_keys_.equal_range(RegisterDesk::name_of(keyspace.id, key));
-  const MemberNumber latest = first != end ? std::prev(end)->second : 0;
   const View& view = watch_.view();
   for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
     if (slot.owner == self_) return std::nullopt;
-    if (is_live(slot.owner, now) && (slot.owner == latest || !routing_.has_bad_link(slot.owner)))
-      return slot.owner;
+    if (is_live(slot.owner, now)) return slot.owner;
   }
   return std::nullopt;
 }
@@ -69,7 +62,7 @@ void RegisterHandover::hand_on(const std::string& name, PeerId client,
                   to,
                   request.deadline,
                   std::min(request.deadline, now + kPatience),
-                  handed_keys_.emplace(name, to)};
+                  handed_keys_.insert(name)};
   wake_ = std::min({wake_, waiting_[id].until, now + kLookAgainAfter});
   std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
              message_of(request, id, now));

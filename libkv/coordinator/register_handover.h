@@ -56,7 +56,7 @@ class RegisterHandover {
     MemberNumber leader = 0;
     Instant deadline{};
     Instant until{};  ///< When it is given up, unless the leader is only slow.
-    std::multimap<std::string, MemberNumber>::iterator name;  ///< In handed_keys_.
+    std::multiset<std::string>::iterator name;  ///< In handed_keys_.
   };
   bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
@@ -68,8 +68,7 @@ class RegisterHandover {
   Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
-  std::multimap<std::string, MemberNumber>
-      handed_keys_;  ///< Their later requests must not overtake these.
+  std::multiset<std::string> handed_keys_;    ///< Their later requests must not overtake these.
   std::map<msg::RequestId, Waiting> waiting_;
   Instant wake_ = Instant::max();  ///< Not after the first that has waited for too long.
 };
