@@ -301,8 +301,6 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     // Another first look would postpone the second, and frequent ones would prevent it.
     const auto doubt = doubts_.find(task);
     if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
-    const auto rest = rests_.find(task);
-    if (rest != rests_.end() && now < rest->second && is_with_full_disk(task)) continue;
     begin(task, now, actions);
   }
 }
@@ -332,23 +330,6 @@ bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const 
          std::ranges::any_of(peers_.other_slots(partition), is_full);
 }
 
-/// Fills and refills are left out, because they may need what the full disk has.
-bool AntiEntropy::is_with_full_disk(const RepairTask& task) const {
-  return (view_.has_full_disk(task.one) || view_.has_full_disk(task.other)) &&
-         !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
-}
-
-/// Each exchange with a full disk reads all the values that it has missed, and delivers only the
-/// tombstones. So these exchanges together get about a tenth of the time.
-void AntiEntropy::rest_beside_full_disk(const Running& ended, Instant now) {
-  std::erase_if(rests_, [now](const auto& each) { return each.second <= now; });
-  const bool is_unfinished = ended.exchange->leaves_peer_behind() ||
-                             ended.exchange->state() == PartitionExchange::State::failed;
-  if (!is_unfinished || !is_with_full_disk(ended.task)) return;
-  const Duration rest = 10 * (std::ssize(rests_) + 1) * (now - ended.started);
-  rests_[ended.task] = now + std::min(rest, 12 * settings_.interval);
-}
-
 void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* actions) {
   ++counters_.exchanges;
   if (refills_.contains(task.partition)) refills_begun_.insert(task.partition);
@@ -372,7 +353,7 @@ void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* acti
     exchange->refill_without_rounds();
   exchange->copy_tables_at(&copy_pace_);
   exchange->start(actions);
-  running_.push_back({std::move(exchange), task, began, now});
+  running_.push_back({std::move(exchange), task, began});
 }
 
 PartitionExchange* AntiEntropy::awaiting(msg::RequestId id) {
@@ -429,7 +410,6 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     }
     const Running ended = std::move(running_[i]);
     running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
-    rest_beside_full_disk(ended, now);
     counters_.records_moved += ended.exchange->records_moved();
     counters_.records_streamed += ended.exchange->records_streamed();
     if (peers_.is_between_dcs(ended.task))

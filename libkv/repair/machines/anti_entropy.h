@@ -99,8 +99,7 @@ class AntiEntropy {
   struct Running {
     std::unique_ptr<PartitionExchange> exchange;
     RepairTask task;
-    Instant began;  ///< For a second look, this is the start of the first.
-    Instant started;
+    Instant began;
   };
   /// Copies of which only the trees have told so far that they differ.
   struct Doubt {
@@ -131,8 +130,6 @@ class AntiEntropy {
   Pace& pace_of(MemberNumber member);
   void pace_copies(const PartitionExchange& exchange);
   bool lacks_something(const RepairTask& task) const;
-  bool is_with_full_disk(const RepairTask& task) const;
-  void rest_beside_full_disk(const Running& ended, Instant now);
   bool refills_beside_full_disk(const PartitionKey& partition) const;
   void look_again_if_due(Instant now);
   void begin(const RepairTask& task, Instant now, RepairActions* actions);
@@ -162,7 +159,6 @@ class AntiEntropy {
   std::set<RepairTask> queued_;
   std::vector<Running> running_;
   std::map<RepairTask, Doubt> doubts_;
-  std::map<RepairTask, Instant> rests_;      ///< With a full disk, they do not begin before then.
   std::map<MemberNumber, Pace> paces_;       ///< By how quickly each node answers.
   std::set<ReplicaName> refill_themselves_;  ///< Others' copies, as last told.
   size_t fillers_ = 0;                       ///< Members that fill copies, by the map.

@@ -446,7 +446,7 @@ void Purger::take_list(const Question& question, msg::LeafKeysTold told, Instant
 void Purger::strip_unagreed(const PartitionKey& partition, Run* run) {
   std::vector<msg::KeyDigest> keys = std::exchange(run->owners_keys, {});
   const size_t slots = view_.map->row(partition)->slots.size();
-  const size_t majority = slots / 2 + 1;
+  const size_t majority = majority_of(view_.map->row(partition)->slots);
   const auto can_strip = [this](MemberNumber member) {
     return words_.contains(member) && words_.at(member).purges_in_part;
   };
