@@ -12,7 +12,8 @@ cgroups=/sys/fs/cgroup/${work##*/}
 finish() {
   local pid member
   for pid in "${beside[@]}"; do kill "$pid" 2>/dev/null || true; done
-  for member in "$work"/*/member-1; do
+  for member in "$work"/*/member-*; do
+    [[ -d $member ]] || continue
     KV_CLUSTER_DIR=${member%/*} kv-cluster down --purge >/dev/null 2>&1 || true
   done
   if [[ -d $cgroups ]]; then
