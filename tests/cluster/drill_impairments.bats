@@ -38,7 +38,9 @@ block_log() {
   kv-cluster start 3 7>&-
   by_hand() { dd iflag=nonblock if=/dev/fd/7 >>collected 2>/dev/null || true; }
   follow_advice 'A log is stuck'
-  grep -aq ' info listening ' collected
+  # The daemon writes its queued lines only after the reader has emptied the pipe.
+  has_first_line() { by_hand && grep -aq ' info listening ' collected; }
+  await 20 has_first_line
   assert_nothing_is_lost
 }
 
