@@ -1065,6 +1065,8 @@ void CoordinatorService::on_tick(Instant now) {
   denials_.on_tick(now);
   if (watch_.map()) traffic_.log_overload(*watch_.map(), now, environment_.log);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
+  for (auto& [client, request] : cp_.take_released())
+    take(cp_.run(client, std::move(request), now), now);
   transactions_.on_tick(moment(now));
   WatchDeskActions ended;
   watchers_.on_tick(now, &ended);
@@ -1210,6 +1212,12 @@ Report CoordinatorService::status(const Report& arguments, const ClientAccess* a
                         .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting))));
   }
   report.set("replicas", std::move(replicas));
+  Report avoided = Report::array();
+  for (const auto& [member, latency] : routing_.long_avoided(environment_.clock.now()))
+    avoided.append(Report::object()
+                       .set("member", member)
+                       .set("mean_us", static_cast<uint64_t>(microseconds_of(latency))));
+  report.set("avoided", std::move(avoided));
   Report silent = Report::array();
   for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
   Report stalling = Report::array();

@@ -153,7 +153,13 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
                                                      const Keyspace& keyspace, Instant now) {
   const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
   if (!request.handed_on && handover_.is_contended(name, now)) {
-    if (const auto leader = handover_.leader_of(keyspace, request.key.view(), now)) {
+    const auto leader = handover_.leader_of(keyspace, request.key.view(), now);
+    if (handover_.must_hold(name, leader, now)) {
+      request.keyspace_id = keyspace.id;
+      handover_.hold(name, client, std::move(request));
+      return Replies();
+    }
+    if (leader) {
       handover_.hand_on(name, client, request, *leader, now);
       return Replies();
     }

@@ -1,6 +1,7 @@
 #include "libkv/coordinator/register_handover.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 namespace kv {
@@ -34,7 +35,7 @@ std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace
   const View& view = watch_.view();
   for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
     if (slot.owner == self_) return std::nullopt;
-    if (is_live(slot.owner, now)) return slot.owner;
+    if (is_live(slot.owner, now) && !routing_.has_bad_link(slot.owner)) return slot.owner;
   }
   return std::nullopt;
 }
@@ -55,6 +56,9 @@ void RegisterHandover::hand_on(const std::string& name, PeerId client,
   std::optional<msg::PutDone> doubt;
   if (request.in_doubt)
     doubt = std::get<msg::PutDone>(refusal_of(request, Answer::unknown, {}, {}));
+  const auto key = handed_keys_.try_emplace(name).first;
+  key->second.leader = to;
+  ++key->second.unanswered;
   waiting_[id] = {client,
                   request.id,
                   request.change.has_value(),
@@ -62,10 +66,44 @@ void RegisterHandover::hand_on(const std::string& name, PeerId client,
                   to,
                   request.deadline,
                   std::min(request.deadline, now + kPatience),
-                  handed_keys_.insert(name)};
+                  key};
   wake_ = std::min({wake_, waiting_[id].until, now + kLookAgainAfter});
   std::visit([&](const auto& message) { outbox_.add(watch_.coordinator(to), message); },
              message_of(request, id, now));
+}
+
+bool RegisterHandover::must_hold(const std::string& name, std::optional<MemberNumber> leader,
+                                 Instant now) const {
+  const auto found = handed_keys_.find(name);
+  if (found == handed_keys_.end()) return false;
+  const HandedKey& key = found->second;
+  return !key.held.empty() || (leader != key.leader && is_live(key.leader, now));
+}
+
+void RegisterHandover::hold(const std::string& name, PeerId client, RegisterRequest request) {
+  handed_keys_.at(name).held.emplace_back(client, std::move(request));
+  ++held_count_;
+}
+
+void RegisterHandover::end_request(HandedKeys::iterator key) {
+  if (--key->second.unanswered > 0) return;
+  if (key->second.held.empty())
+    handed_keys_.erase(key);
+  else
+    released_.push_back(key->first);
+}
+
+RegisterHandover::Held RegisterHandover::take_released() {
+  Held released;
+  for (const std::string& name : std::exchange(released_, {})) {
+    // An outbid machine may have handed on further requests meanwhile.
+    const auto key = handed_keys_.find(name);
+    if (key == handed_keys_.end() || key->second.unanswered > 0) continue;
+    std::ranges::move(key->second.held, std::back_inserter(released));
+    handed_keys_.erase(key);
+  }
+  held_count_ -= released.size();
+  return released;
 }
 
 std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply reply) {
@@ -87,7 +125,7 @@ std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply rep
   }
   if (put != nullptr) put->was_handed_on = true;
   const PeerId client = found->second.client;
-  handed_keys_.erase(found->second.name);
+  end_request(found->second.key);
   waiting_.erase(found);
   return Told{client, std::move(reply)};
 }
@@ -117,7 +155,7 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
     late.emplace_back(waiting.client, waiting.is_change
                                           ? fill(msg::PutDone(), Answer::unknown)
                                           : fill(msg::GetDone(), Answer::unavailable));
-    handed_keys_.erase(waiting.name);
+    end_request(waiting.key);
     it = waiting_.erase(it);
   }
   // A member's silence is measured only while its kv-node owes an answer.

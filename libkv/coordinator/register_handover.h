@@ -7,7 +7,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,15 +37,29 @@ class RegisterHandover {
   void hand_on(const std::string& name, PeerId client, const RegisterRequest& request,
                MemberNumber to, Instant now);
 
+  /// Returns true if a request that went to `leader` now could overtake an earlier one for the key.
+  bool must_hold(const std::string& name, std::optional<MemberNumber> leader, Instant now) const;
+  /// Keeps the request until the earlier ones have ended. REQUIRES: must_hold().
+  void hold(const std::string& name, PeerId client, RegisterRequest request);
+  using Held = std::vector<std::pair<PeerId, RegisterRequest>>;
+  /// Returns the held requests that may go on, in their order. Call it after on_tick().
+  Held take_released();
+
   using Told = std::pair<PeerId, ClientReply>;
   /// None: it was not awaited.
   std::optional<Told> on_reply(ClientReply reply);
   /// Replies for requests that have waited for too long.
   std::vector<Told> on_tick(Instant now);
-  Instant next_wake() const { return wake_; }
-  size_t open() const { return waiting_.size(); }
+  Instant next_wake() const { return released_.empty() ? wake_ : Instant(); }
+  size_t open() const { return waiting_.size() + held_count_; }
 
  private:
+  struct HandedKey {
+    MemberNumber leader = 0;  ///< The one that got the latest request.
+    size_t unanswered = 0;
+    Held held;
+  };
+  using HandedKeys = std::map<std::string, HandedKey>;
   struct Waiting {
     PeerId client = PeerId::none;
     msg::RequestId id = 0;  ///< The client's.
@@ -56,8 +69,9 @@ class RegisterHandover {
     MemberNumber leader = 0;
     Instant deadline{};
     Instant until{};  ///< When it is given up, unless the leader is only slow.
-    std::multiset<std::string>::iterator name;  ///< In handed_keys_.
+    HandedKeys::iterator key;
   };
+  void end_request(HandedKeys::iterator key);
   bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
 
@@ -68,7 +82,9 @@ class RegisterHandover {
   Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
-  std::multiset<std::string> handed_keys_;    ///< Their later requests must not overtake these.
+  HandedKeys handed_keys_;
+  std::vector<std::string> released_;  ///< The keys that have only held requests.
+  size_t held_count_ = 0;
   std::map<msg::RequestId, Waiting> waiting_;
   Instant wake_ = Instant::max();  ///< Not after the first that has waited for too long.
 };

@@ -59,9 +59,19 @@ bool SlowMembers::is_slow(uint16_t member, Instant now) const {
          now - found->second.judged_at < kVerdictLife;
 }
 
+std::map<uint16_t, Duration> SlowMembers::long_avoided(Instant now) const {
+  std::map<uint16_t, Duration> avoided;
+  for (const auto& [number, member] : members_)
+    if (member.avoided_since && member.judged_at - *member.avoided_since >= kVerdictLife &&
+        now - member.judged_at < kVerdictLife)
+      avoided[number] = member.slow_latency;
+  return avoided;
+}
+
 void SlowMembers::Member::judge(Duration usual, double rate, double total_rate) {
   if (mean() > 3 * usual + kLatencyNoise) {
     strikes = std::min(strikes + 1, kStrikesMax);
+    slow_latency += (mean() - slow_latency) / 4;
     if (strikes == 1) return;
     limit = std::max(kRateKept[strikes] * (limit == 0 ? rate : std::min(limit, rate)),
                      1 / seconds_of(kRequestGapMax));
@@ -78,8 +88,12 @@ void SlowMembers::Member::judge(Duration usual, double rate, double total_rate) 
 
 void SlowMembers::compare(Instant now) {
   std::vector<Duration> means;
-  for (const auto& [number, member] : members_)
-    if (member.answers > 0 && number != nearest_) means.push_back(member.mean());
+  uint32_t most_sent = 0;
+  for (const auto& [number, member] : members_) {
+    if (member.answers == 0 || number == nearest_) continue;
+    means.push_back(member.mean());
+    most_sent = std::max(most_sent, member.sent);
+  }
   std::ranges::sort(means);
   const double seconds = seconds_of(now - *began_);
   has_limits_ = false;
@@ -87,6 +101,10 @@ void SlowMembers::compare(Instant now) {
     if (member.answers > 0 && !means.empty()) {
       member.judge(means[(means.size() - 1) / 2], member.sent / seconds, sent_ / seconds);
       member.judged_at = now;
+      if (member.limit == 0 || 2 * member.limit * seconds > most_sent)
+        member.avoided_since.reset();
+      else if (!member.avoided_since)
+        member.avoided_since = now;
     }
     has_limits_ = has_limits_ || member.limit != 0;
     member.sent = member.answers = 0;

@@ -219,6 +219,7 @@ void read_fields(const FieldReader& in, CoordinatorReport* coordinator) {
   in["unavailable"].read(&coordinator->unavailable);
   in["unknown"].read(&coordinator->unknown);
   in["replicas"].read(&coordinator->replicas);
+  in["avoided"].read(&coordinator->avoided);
   in["silent"].read(&coordinator->silent);
   in["stalling"].read(&coordinator->stalling);
   read_requests(in, "get", &coordinator->get);

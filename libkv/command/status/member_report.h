@@ -119,6 +119,7 @@ struct CoordinatorReport : DaemonReport {
   ReportedNumber operations, gets, puts, scans, busy, unavailable, unknown;
   RequestReport get, put, transaction;
   std::vector<ReplicaTimes> replicas;
+  std::vector<ReplicaTimes> avoided;  ///< By reads, for a long time. Only `mean_us` is set.
   std::vector<MemberNumber> silent;
   std::vector<Stalls> stalling;
 };

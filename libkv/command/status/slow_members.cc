@@ -12,6 +12,8 @@ namespace {
 
 constexpr uint64_t kSlowMicroseconds = 20'000;
 constexpr uint64_t kSlowFactor = 10;
+/// Reads may also avoid a member for its distance, which stays below this within a data centre.
+constexpr uint64_t kAvoidedMicroseconds = 5'000;
 constexpr uint64_t kAnswersMin = 50;
 
 struct AnswerTimes {
@@ -60,6 +62,19 @@ std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
   return times;
 }
 
+/// If reads avoid several members, the whole cluster is short of capacity, and none is named.
+std::vector<SlowMember> sole_avoided_member(const ClusterSurvey& survey) {
+  std::map<MemberNumber, AnswerTimes> avoided;
+  for (const MemberSurvey& observer : survey.members)
+    for (const auto& replica : observer.coordinator().avoided)
+      if (replica.mean_us >= kAvoidedMicroseconds) avoided[replica.member].add(1, replica.mean_us);
+  if (avoided.size() != 1) return {};
+  const auto& [member, times] = *avoided.begin();
+  return {{member, "member " + std::to_string(member) +
+                       " is slow: reads avoid its kv-node, which answers in " +
+                       milliseconds_text(times.mean()) + " when it gets more of them"}};
+}
+
 }  // namespace
 
 uint64_t answer_microseconds(const ClusterSurvey& survey, MemberNumber member) {
@@ -85,7 +100,7 @@ std::vector<SlowMember> slow_members(const ClusterSurvey& survey) {
       text += "; its syncs take " + milliseconds_text(sync);
     slow.push_back({member.member, std::move(text)});
   }
-  return slow;
+  return slow.empty() ? sole_avoided_member(survey) : slow;
 }
 
 }  // namespace kv

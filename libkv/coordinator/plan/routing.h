@@ -136,7 +136,12 @@ class Routing {
   /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
   std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
 
-  /// The same since the start, for the members that were ever asked.
+  /// See SlowMembers::long_avoided().
+  std::map<MemberNumber, Duration> long_avoided(Instant now) const {
+    return slow_.long_avoided(now);
+  }
+
+  /// The answer times since the start, for the members that were ever asked.
   std::map<MemberNumber, LatencyCounts> all_answers() const;
 
   /// Not up if the member is unknown.

@@ -72,6 +72,32 @@ TEST_F(RegisterHandoverTest, AKeyStaysContendedUntilItsLastRequestHasEnded) {
   EXPECT_FALSE(handover_.is_contended("key", now_));
 }
 
+TEST_F(RegisterHandoverTest, AKeyChangesItsLeaderOnlyAfterItsRequestsHaveEnded) {
+  EXPECT_FALSE(handover_.must_hold("key", 2, now_));
+  EXPECT_FALSE(handover_.must_hold("other", 3, now_));
+  EXPECT_TRUE(handover_.must_hold("key", std::nullopt, now_));
+  ASSERT_TRUE(handover_.must_hold("key", 3, now_));
+  handover_.hold("key", PeerId{10}, RegisterRequest(msg::ClientPut(), now_));
+  EXPECT_TRUE(handover_.take_released().empty());
+  msg::PutDone done;
+  done.id = 100;
+  handover_.on_reply(done);
+  ASSERT_TRUE(handover_.must_hold("key", 2, now_)) << "it would overtake the held request";
+  handover_.hold("key", PeerId{11}, RegisterRequest(msg::ClientPut(), now_));
+  EXPECT_LE(handover_.next_wake(), now_);
+  EXPECT_EQ(handover_.open(), 2U);
+  const RegisterHandover::Held released = handover_.take_released();
+  EXPECT_EQ(released.at(0).first, PeerId{10});
+  EXPECT_EQ(released.at(1).first, PeerId{11});
+  EXPECT_EQ(handover_.open(), 0U);
+  EXPECT_FALSE(handover_.is_contended("key", now_));
+}
+
+TEST_F(RegisterHandoverTest, NoRequestIsHeldForALeaderThatIsDown) {
+  tell_liveness_of_leader(Liveness::down);
+  EXPECT_FALSE(handover_.must_hold("key", 3, now_));
+}
+
 TEST_F(RegisterHandoverTest, AChangeWaitsForTwoPausesBeyondItsTime) {
   EXPECT_TRUE(pass(5300ms).empty());
   EXPECT_EQ(pass(200ms), std::vector{Answer::unknown});

@@ -184,6 +184,19 @@ TEST(SlowMembers, AShortPauseOfAllMembersHidesNoSlowOne) {
   EXPECT_EQ(slow_members(survey).size(), 1u);
 }
 
+TEST(SlowMembers, OneThatReadsAvoidIsNamedUnlessOthersAreAvoidedToo) {
+  ClusterSurvey survey = sample_survey();
+  const auto avoid = [&](MemberNumber observer, unsigned member, unsigned mean_us) {
+    daemon_of(survey, observer, "coordinator")
+        ->set("avoided", Report::array().append(
+                             Report::object().set("member", member).set("mean_us", mean_us)));
+    return slow_members(survey);
+  };
+  EXPECT_TRUE(avoid(1, 2, 1'500).empty());
+  EXPECT_EQ(avoid(1, 2, 15'000).at(0).member, 2);
+  EXPECT_TRUE(avoid(2, 3, 15'000).empty());
+}
+
 TEST(SlowMembers, DistanceIsNoSlowness) {
   ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
   std::vector<Report> rows = survey.ring.find("members")->elements();

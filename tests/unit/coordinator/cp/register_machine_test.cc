@@ -191,6 +191,20 @@ TEST_F(IntentRoundsTest, ALockIsNoVersionAndMakesOthersWait) {
   EXPECT_FALSE(held_[2].intent);
 }
 
+TEST_F(IntentRoundsTest, ALockReservesTheValueThatAStaleReplicaLacks) {
+  constexpr size_t kValueBytes = 200'000;
+  RegisterRequest large = put(1);
+  large.change->value = SharedBytes(std::string(kValueBytes, 'v'));
+  run(std::move(large));
+  at_.wall += 1s;
+  begin(step(ChangeVerb::lock, 5));
+  for (const MemberNumber member : msg::Members{1, 2}) answer(member);
+  ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+  EXPECT_GE(asked_[1].locked_value_bytes, kValueBytes);
+  for (const MemberNumber member : msg::Members{1, 2}) answer(member);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+}
+
 TEST_F(IntentRoundsTest, ACommittedPrimaryServesGetsAndPutsAndCannotBeAborted) {
   run(step(ChangeVerb::lock, 5, "k"));
   EXPECT_EQ(run(step(ChangeVerb::clear, 5)), Answer::conflict);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/coordinator/client_routes.h"
 #include "libkv/coordinator/plan/put_layout.h"
 #include "libkv/coordinator/plan/quorum.h"
 #include "libkv/coordinator/read/get_messages.h"
@@ -47,6 +48,52 @@ TEST(Routing, AGetAsksItsOwnMemberAndTheNextUnlessOneWasClearlySlowOfLate) {
   EXPECT_EQ(order(), "312");
   now += 3s;
   EXPECT_EQ(order(), "231");
+}
+
+TEST(Routing, ALinkIsBadFromTwoSecondsOfLossesUntilItsTrialsSucceed) {
+  testing::SmallRing ring(3, 3, 2, 2);
+  Routing routing(2, {});
+  const View view = ring.publish();
+  routing.on_view(view);
+  Instant now{1h};
+  const auto suspect_after = [&](Duration time, const msg::Members& losing) {
+    Transfers transfers;
+    for (const MemberNumber member : losing) transfers.links[member].timeouts = 1;
+    routing.on_transfers(transfers);
+    for (const Instant end = now + time; now < end; now += 10ms)
+      for (const MemberNumber member : routing.take_due_trials(now))
+        routing.on_trial_answered(member, now);
+    return sole_suspect(view, *view.map->member(2), routing);
+  };
+  EXPECT_EQ(suspect_after(1s, {3}), 0);
+  EXPECT_EQ(suspect_after(2s, {3}), 3);
+  EXPECT_TRUE(routing.candidate(3, now).live) << "no fallback may count for it";
+  EXPECT_EQ(suspect_after(200ms, {}), 3);
+  EXPECT_EQ(suspect_after(1s, {}), 0);
+  EXPECT_EQ(suspect_after(200ms, {3}), 3) << "a relapse counts at once";
+  EXPECT_EQ(suspect_after(2s, {}), 3) << "and needs more trials";
+  EXPECT_EQ(suspect_after(3s, {1, 3}), 0) << "the bad link may be this member's own";
+}
+
+TEST(Routing, AMemberIsReportedWhileReadsHaveLongAvoidedIt) {
+  testing::SmallRing ring(3, 3, 2, 2);
+  Routing routing(2, {});
+  routing.on_view(ring.publish());
+  Instant now{1h};
+  msg::ReadDone done;
+  const auto avoided_after = [&](Duration time, Duration latency_of_third) {
+    for (const Instant end = now + time; now < end; now += 1ms) {
+      for (MemberNumber member = 1; member <= 3; ++member) {
+        if (routing.candidate(member, now).slow) continue;
+        routing.on_read_sent(member, ++done.id, now);
+        routing.on_read_done(member, done, now + (member == 3 ? latency_of_third : 100us));
+      }
+    }
+    return routing.long_avoided(now);
+  };
+  EXPECT_TRUE(avoided_after(8s, 10ms).empty());
+  EXPECT_GT(avoided_after(8s, 10ms).at(3), 8ms);
+  EXPECT_TRUE(avoided_after(15s, 100us).empty());
 }
 
 TEST(Routing, AMemberThatStallsAgainAndAgainIsReadLast) {

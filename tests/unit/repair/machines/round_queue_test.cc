@@ -82,6 +82,23 @@ TEST_F(RoundQueueTest, LargeValuesAreBoundedByBytesAndIntentsComeFirst) {
   EXPECT_EQ(take().at(0).message.key.view(), "locked");
 }
 
+TEST_F(RoundQueueTest, ASilentCoordinatorIsAvoidedForAMinute) {
+  use_members(3);
+  const auto gets_for_second = [&] {
+    expire(30, 100);
+    const std::vector<RoundQueue::Get> gets = take();
+    EXPECT_EQ(gets.size(), 30U);
+    for (const RoundQueue::Get& get : gets)
+      if (get.coordinator != 2) answer(get);
+    now_ += 40s;
+    take();
+    return std::ranges::count(gets, 2, &RoundQueue::Get::coordinator);
+  };
+  EXPECT_GT(gets_for_second(), 0);
+  EXPECT_EQ(gets_for_second(), 0);
+  EXPECT_GT(gets_for_second(), 0);
+}
+
 TEST_F(RoundQueueTest, ASilentCoordinatorsKeysAreGivenUp) {
   use_members(1);
   expire(1'000, 100);
