@@ -29,10 +29,19 @@ _/usr/share/doc/kv/applications.md_ has the set-up, and settings for web framewo
 
 kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints:
 the role and keyspaces of that client apply to everyone who uses the gateway. By default it listens on 127.0.0.1:6379 without a
-password, and serves the keyspace _redis_ as database 0. It does not encrypt its clients' connections; see GATEWAYS in
+password, and serves the keyspace _redis_ as database 0. See also GATEWAYS in
 *kv-security*(7).
 
 The gateway notices a change of a keyspace's kind, default time to live or transactions within two seconds.
+
+# TLS
+
+With _redis.certificate\_file_ and _redis.private\_key\_file_, all endpoints accept only TLS 1.2 and 1.3, as in
+*redis-cli -u rediss://HOST --cacert FILE*. Clients authenticate with the password, not with certificates. On SIGHUP, kv-redis reads
+both files again for new connections, and keeps the old ones if they are faulty. It warns each hour of an expired certificate.
+
+A handshake may take ten seconds, or one if another client needs its place at _redis.connections\_max_. A connection takes up to
+26 KiB beside _redis.memory_, so their number is also limited to that setting divided by 26 KiB.
 
 # COMMANDS
 
@@ -353,7 +362,7 @@ is always 0. DBSIZE counts exactly. _/usr/share/doc/kv/metrics.md_ lists the met
 	It stopped cleanly after SIGTERM or SIGINT.
 
 *2*
-	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and _plaintext_.
+	The usage or a setting is wrong. An endpoint is in use, or it is beyond the loopback without _password\_file_ and either TLS or _plaintext_.
 	A database's keyspace is not cp, or has a default time to live and is not in _redis.caches_. The password's file cannot be
 	read.
 

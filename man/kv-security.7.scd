@@ -90,8 +90,8 @@ policy allows only its own files.
 
 ## kv-redis
 
-The connections of Redis clients are not encrypted. kv-redis therefore listens beyond the loopback only if it has a password and
-_redis.plaintext_ is true. Anyone who can observe that network then sees the password and the data. The metrics at _redis.metrics_
+kv-redis listens beyond the loopback only with a password and TLS (*kv-redis*(8)). _redis.plaintext_ waives TLS; anyone who can
+observe that network then sees the password and the data. The metrics at _redis.metrics_
 need no password.
 
 Before it has authenticated, a connection may send requests of at most 16 KiB, and is closed after ten seconds or five wrong

@@ -192,7 +192,7 @@ class MicroServer final : public HttpServer {
 Status MicroServer::open() {
   if (!poller_.valid()) return fail(posix_error("the HTTP server", "epoll_create1", errno));
   const auto pointer = [](const std::string& text) { return const_cast<char*>(text.c_str()); };
-  static const std::string kPriorities = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
+  static const std::string kPriorities = kTlsPriorities;
   const bool has_tls = options_.certificate != nullptr;
   std::array<MHD_OptionItem, 4> tls = {
       {{has_tls ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, 0,

@@ -37,7 +37,10 @@ Result<std::shared_ptr<const TlsCertificate>> TlsCertificate::load(
 
   const gnutls_datum_t chain = datum_of(loaded->chain_pem_), key = datum_of(loaded->key_pem_);
   if (gnutls_x509_crt_import(leaf, &chain, GNUTLS_X509_FMT_PEM) < 0)
-    return fail(ErrorKind::invalid, certificate_file + ": does not hold a certificate in PEM");
+    return fail(ErrorKind::invalid,
+                certificate_file +
+                    ": does not hold a certificate in PEM, which is ASCII text with a line BEGIN "
+                    "CERTIFICATE; convert DER, PKCS #12 or UTF-16 first");
   loaded->activation_ = WallTime(std::chrono::seconds(gnutls_x509_crt_get_activation_time(leaf)));
   loaded->expiry_ = WallTime(std::chrono::seconds(gnutls_x509_crt_get_expiration_time(leaf)));
 
@@ -46,7 +49,9 @@ Result<std::shared_ptr<const TlsCertificate>> TlsCertificate::load(
   if (code == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
     return fail(ErrorKind::invalid, key_file +
                                         ": this key does not match the first certificate in " +
-                                        certificate_file + "; install both files of one renewal");
+                                        certificate_file +
+                                        "; install both files of one renewal, with the server's "
+                                        "certificate first in the chain");
   if (code < 0)
     return fail(ErrorKind::invalid,
                 certificate_file + " and " + key_file +

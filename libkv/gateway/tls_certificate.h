@@ -11,6 +11,9 @@ struct gnutls_certificate_credentials_st;
 
 namespace kv {
 
+/// The protocols and ciphers of both gateways, in the syntax of GnuTLS.
+inline constexpr const char* kTlsPriorities = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
+
 class TlsCertificate {
  public:
   /// Errors: invalid, naming the file and its fault; denied (others may read the key).

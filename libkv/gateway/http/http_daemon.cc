@@ -5,11 +5,11 @@
 #include "libkv/base/process_memory.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/gateway/client_link.h"
+#include "libkv/gateway/credentials.h"
 #include "libkv/gateway/http/additions.h"
 #include "libkv/gateway/http/admission.h"
 #include "libkv/gateway/http/cluster_pages.h"
 #include "libkv/gateway/http/console_files.h"
-#include "libkv/gateway/http/credentials.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/gateway/http/streams.h"
 #include "libkv/gateway/http/transaction_requests.h"
@@ -52,7 +52,7 @@ class HttpDaemon {
       : process_(process),
         settings_(std::move(settings)),
         link_(process.session, settings_.gateway.memory_bytes_max),
-        credentials_(process.settings, process.log),
+        credentials_(process.settings, "http", process.log),
         additions_(link_, settings_.timeout),
         streams_(link_, settings_.timeout, process.session.settings().value_bytes_max,
                  system_entropy()),
@@ -226,6 +226,7 @@ void HttpDaemon::add_metrics(MetricsPage* page) const {
   page->add("kv_http_connections_dropped_total", "", counters.dropped);
   page->add("kv_http_streams", "", streams_.size());
   page->add("kv_http_resident_bytes", "", resident_bytes());
+  page->add("kv_http_log_lines_dropped_total", "", process_.log.health().dropped_lines);
   if (const auto& certificate = credentials_.certificate())
     page->add("kv_http_certificate_expiry_timestamp_seconds", "",
               static_cast<uint64_t>(certificate->expiry().time_since_epoch() / 1s));

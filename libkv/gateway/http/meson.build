@@ -13,7 +13,6 @@ room_sources += files(
   'bulk_load.cc',
   'cluster_pages.cc',
   'console_status.cc',
-  'credentials.cc',
   'http_daemon.cc',
   'key_requests.cc',
   'route.cc',

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "libkv/cli/memory_fit.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/metrics_text.h"
@@ -104,8 +105,12 @@ Result<RedisSettings> redis_settings(const GatewayProcess& process) {
   settings.is_always_atomic = process.settings.flag("redis.always_atomic");
   settings.value_bytes_max = process.session.settings().value_bytes_max;
   // A value that was accepted must also fit when it is read.
-  settings.gateway.memory_bytes_max =
-      std::max<size_t>(settings.gateway.memory_bytes_max, 4 * settings.value_bytes_max);
+  settings.gateway.memory_bytes_max = std::max<size_t>(
+      settings.gateway.memory_bytes_max, kGatewayValuesMin * settings.value_bytes_max);
+  if (process.settings.has("redis.certificate_file"))
+    settings.gateway.connections_max =
+        std::min(settings.gateway.connections_max,
+                 settings.gateway.memory_bytes_max / TlsStream::kSessionBytes);
   settings.timeout = process.session.settings().timeout;
   return settings;
 }
@@ -143,14 +148,19 @@ Status check_databases(const ClusterFacts& facts, const RedisSettings& settings,
 
 Status serve_redis(GatewayProcess& process) {
   KV_ASSIGN(const RedisSettings settings, redis_settings(process));
+  Credentials credentials(process.settings, "redis", process.log);
+  KV_TRY(credentials.load_certificate(process.session.clock().wall()));
   const bool may_reach_out =
-      !settings.gateway.secret.empty() && process.settings.flag("redis.plaintext");
-  KV_ASSIGN(std::vector<Listener> listeners,
-            listen_at(settings.gateway.listen,
-                      may_reach_out
-                          ? ""
-                          : "reaches beyond this host, and kv-redis does not encrypt: that needs "
-                            "password_file and plaintext = true in [redis]; see kv-redis(8)"));
+      !settings.gateway.secret.empty() &&
+      (credentials.certificate() || process.settings.flag("redis.plaintext"));
+  KV_ASSIGN(
+      std::vector<Listener> listeners,
+      listen_at(
+          settings.gateway.listen,
+          may_reach_out
+              ? ""
+              : "reaches beyond this host: that needs password_file in [redis], and either "
+                "certificate_file and private_key_file, or plaintext = true; see kv-redis(8)"));
   const auto ask = [client = process.make_client(), &clock = process.session.clock(),
                     &settings](const ClusterFacts& before) {
     return ask_cluster(*client, clock, settings, before);
@@ -182,10 +192,11 @@ Status serve_redis(GatewayProcess& process) {
   };
   Refreshed<KeyCounts> counts({}, count, 24h, 100ms);
   shared.key_counts.refresh = [&counts] { counts.hurry(); };
-  RedisServer server(shared, std::move(listeners), process.stop_signals, process.log);
+  RedisServer server(shared, std::move(listeners), credentials, process);
   if (process.settings.has("redis.metrics")) {
-    KV_ASSIGN(auto metrics, start_metrics_server(process.settings.text("redis.metrics"), shared,
-                                                 process.session.clock(), process.log));
+    KV_ASSIGN(auto metrics,
+              start_metrics_server(process.settings.text("redis.metrics"), shared, credentials,
+                                   process.session.clock(), process.log));
     server.serve_too(std::move(metrics));
   }
   KV_TRY(process.announce(settings.gateway.listen));

@@ -7,7 +7,8 @@ namespace kv::redis {
 
 namespace {
 
-HttpResponse metrics_response(const SharedState& shared) {
+HttpResponse metrics_response(const SharedState& shared, const Credentials& credentials,
+                              const Log& log) {
   const RedisCounters& counters = shared.counters;
   const RequestCounters& requests = shared.queues.counters();
   MetricsPage page;
@@ -33,20 +34,25 @@ HttpResponse metrics_response(const SharedState& shared) {
   page.add("kv_redis_connections_rejected_total", "", counters.rejected);
   page.add("kv_redis_connections_dropped_total", "", counters.dropped);
   page.add("kv_redis_resident_bytes", "", resident_bytes());
+  page.add("kv_redis_log_lines_dropped_total", "", log.health().dropped_lines);
+  if (const auto& certificate = credentials.certificate())
+    page.add("kv_redis_certificate_expiry_timestamp_seconds", "",
+             static_cast<uint64_t>(certificate->expiry().time_since_epoch() / 1s));
   return {200, {{"Content-Type", kMetricsContentType}}, SharedBytes(page.text())};
 }
 
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> start_metrics_server(const std::string& endpoint,
-                                                         const SharedState& shared, Clock& clock,
-                                                         Log& log) {
+                                                         const SharedState& shared,
+                                                         const Credentials& credentials,
+                                                         Clock& clock, Log& log) {
   KV_ASSIGN(std::vector<Listener> listeners, listen_at({endpoint}, ""));
-  const auto handle = [&shared](const std::shared_ptr<HttpExchange>& exchange) {
+  const auto handle = [&shared, &credentials, &log](const std::shared_ptr<HttpExchange>& exchange) {
     const HttpRequest& request = exchange->request;
     const bool is_for_metrics = request.target.substr(0, request.target.find('?')) == "/metrics";
     exchange->respond(request.reads() && is_for_metrics
-                          ? metrics_response(shared)
+                          ? metrics_response(shared, credentials, log)
                           : text_response(404, "this port has only GET /metrics"));
   };
   const GatewaySettings limits{{}, {}, 32, 1u << 20, std::chrono::minutes(5)};

@@ -4,14 +4,16 @@
 #include <memory>
 #include <string>
 
+#include "libkv/gateway/credentials.h"
 #include "libkv/gateway/http_server.h"
 #include "libkv/gateway/redis/shared_state.h"
 
 namespace kv::redis {
 
-/// The last three must outlive the server. Errors: those of listen_at().
+/// The last four must outlive the server. Errors: those of listen_at().
 Result<std::unique_ptr<HttpServer>> start_metrics_server(const std::string& endpoint,
-                                                         const SharedState& shared, Clock& clock,
-                                                         Log& log);
+                                                         const SharedState& shared,
+                                                         const Credentials& credentials,
+                                                         Clock& clock, Log& log);
 
 }  // namespace kv::redis

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include <sys/epoll.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/process_memory.h"
@@ -17,11 +19,14 @@ namespace {
 
 /// Connections count from 1, and listeners down from kSignalsId.
 constexpr uint64_t kMetricsId = 0;
-constexpr uint64_t kSignalsId = UINT64_MAX;
+constexpr uint64_t kReloadId = UINT64_MAX, kSignalsId = kReloadId - 1;
+/// A step of a TLS handshake can take milliseconds, so only this many run between other requests.
+constexpr int kHandshakeStepsAtOnce = 4;
 /// Of one connection. More than one reply of the largest size.
 constexpr size_t kHeldBytesMax = 3 * kReplyBytesMax;
 /// A client is given this long to authenticate, and to read some of the replies that block it.
 constexpr Duration kPatience = 10s;
+constexpr const char* kStalledHandshake = "it has not finished the TLS handshake";
 
 bool would_block() {
   return errno == EAGAIN || errno == EINTR;
@@ -29,17 +34,19 @@ bool would_block() {
 
 }  // namespace
 
-RedisServer::RedisServer(SharedState& shared, std::vector<Listener> listeners, int stop_signals,
-                         Log& log)
+RedisServer::RedisServer(SharedState& shared, std::vector<Listener> listeners,
+                         Credentials& credentials, const GatewayProcess& process)
     : shared_(shared),
-      log_(log),
-      warnings_(shared, log),
+      log_(process.log),
+      warnings_(shared, process.log),
       listeners_(std::move(listeners)),
-      stop_signals_(stop_signals),
+      credentials_(credentials),
+      process_(process),
       poller_(::epoll_create1(EPOLL_CLOEXEC)),
       buffer_(64u << 10) {
   KV_ASSERT(poller_.valid());
-  poll_for(stop_signals_, kSignalsId, 0, EPOLLIN);
+  poll_for(process_.stop_signals, kSignalsId, 0, EPOLLIN);
+  poll_for(process_.reload_signal, kReloadId, 0, EPOLLIN);
   for (size_t i = 0; i < listeners_.size(); ++i)
     poll_for(listeners_[i].socket.get(), kSignalsId - 1 - i, 0, EPOLLIN);
 }
@@ -60,15 +67,20 @@ void RedisServer::poll_for(int socket, uint64_t id, uint32_t before, uint32_t ev
 void RedisServer::serve() {
   std::array<epoll_event, 256> events;  // NOLINT(*-member-init): the call fills it.
   const int count = ::epoll_wait(poller_.get(), events.data(), events.size(), 0);
+  int handshake_steps = 0;
   for (const epoll_event& event :
        std::span(events).first(static_cast<size_t>(std::max(count, 0)))) {
     const uint64_t id = event.data.u64;
     if (id == kSignalsId) {
       begin_stop();
+    } else if (id == kReloadId) {
+      reload();
     } else if (id == kMetricsId) {
       metrics_->serve();
     } else if (kSignalsId - 1 - id < listeners_.size()) {
       accept_all(listeners_[kSignalsId - 1 - id]);
+    } else if (handshakes_.contains(id)) {
+      if (++handshake_steps <= kHandshakeStepsAtOnce) shake_hands(id, connections_.at(id));
     } else if (const auto found = connections_.find(id); found != connections_.end()) {
       if (event.events != EPOLLOUT) read(found->second);
       wake(id);
@@ -88,25 +100,58 @@ void RedisServer::accept_all(const Listener& listener) {
   for (int i = 0; i < kAcceptedAtOnce; ++i) {
     Descriptor socket = accept_from(listener);
     if (!socket.valid()) return;
-    if (connections_.size() >= shared_.settings.gateway.connections_max) {
+    const Instant now = shared_.link.now();
+    if (!make_room(now)) {
       constexpr BytesView kRefusal = "-ERR max number of clients reached\r\n";
-      ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
+      if (!credentials_.certificate())
+        ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++shared_.counters.rejected;
       continue;
     }
     const uint64_t id = ++shared_.counters.accepted;
-    const Instant now = shared_.link.now();
     auto conversation = std::make_shared<Conversation>(shared_, id, [this, id] { wake(id); });
-    connections_[id] = {std::move(socket), std::move(conversation), now, now};
+    Connection& connection =
+        connections_[id] = {std::move(socket), std::move(conversation), now, now};
     shared_.counters.connections = connections_.size();
+    if (credentials_.certificate()) {
+      connection.tls =
+          std::make_unique<TlsStream>(connection.socket.get(), credentials_.certificate());
+      handshakes_.insert(id);
+    }
     wake(id);
   }
 }
 
+/// At the limit on connections, a new client replaces a handshake that has stalled.
+bool RedisServer::make_room(Instant now) {
+  if (connections_.size() < shared_.settings.gateway.connections_max) return true;
+  if (handshakes_.empty() || now - connections_.at(*handshakes_.begin()).opened_at < 1s)
+    return false;
+  drop(*handshakes_.begin(), kStalledHandshake);
+  return true;
+}
+
+void RedisServer::shake_hands(uint64_t id, Connection& connection) {
+  using enum TlsStream::Handshake;
+  const Result<TlsStream::Handshake> state = connection.tls->shake_hands();
+  if (!state) return drop(id, state.error().what);
+  if (*state == abandoned) return close(id);
+  if (*state == done) handshakes_.erase(id);
+  const uint32_t events = *state == needs_room ? EPOLLOUT : EPOLLIN;
+  poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);
+}
+
+void RedisServer::reload() {
+  signalfd_siginfo taken{};
+  if (::read(process_.reload_signal, &taken, sizeof taken) > 0)
+    credentials_.reload(process_.session.clock().wall());
+}
+
 void RedisServer::begin_stop() {
   log_.info("stopping", {{"connections", connections_.size()}});
-  poll_for(stop_signals_, kSignalsId, EPOLLIN, 0);
+  poll_for(process_.stop_signals, kSignalsId, EPOLLIN, 0);
   listeners_.clear();
+  while (!handshakes_.empty()) close(*handshakes_.begin());
   stop_at_ = shared_.link.now() + shared_.settings.timeout + 1s;
   for (auto& [id, connection] : connections_) {
     connection.conversation->stop();
@@ -125,7 +170,9 @@ void RedisServer::wake(uint64_t id) {
 
 void RedisServer::read(Connection& connection) {
   if (!connection.conversation->wants_input()) return;
-  const ssize_t count = ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
+  const ssize_t count = connection.tls
+                            ? connection.tls->receive(buffer_)
+                            : ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && would_block()) return;
   if (count <= 0) return connection.conversation->end_input();
   connection.active_at = shared_.link.now();
@@ -136,6 +183,7 @@ void RedisServer::write(Connection& connection) {
   const BytesView output = connection.conversation->output();
   if (output.empty()) return;
   const ssize_t count = connection.is_broken ? -1
+                        : connection.tls     ? connection.tls->send(output)
                                              : ::send(connection.socket.get(), output.data(),
                                                       output.size(), MSG_NOSIGNAL);
   if (count < 0 && !connection.is_broken && would_block()) return;
@@ -180,6 +228,7 @@ bool RedisServer::lingers(uint64_t id, Connection& connection, bool expects_inpu
   const ssize_t count = ::recv(socket, buffer_.data(), buffer_.size(), 0);
   if (count == 0 || (count < 0 && !((connection.lingers || expects_input) && would_block())))
     return false;
+  if (connection.tls) connection.tls->end_output();
   if (!std::exchange(connection.lingers, true)) ::shutdown(socket, SHUT_WR);
   poll_for(socket, id, std::exchange(connection.events, EPOLLIN), EPOLLIN);
   return true;
@@ -191,6 +240,7 @@ void RedisServer::close(uint64_t id) {
   // A child process that looks up a name may hold the descriptor for a moment.
   poll_for(connection.socket.get(), id, connection.events, 0);
   held_bytes_ -= connection.held_bytes;
+  handshakes_.erase(id);
   shared_.work.withdraw(id);
   shared_.counters.connections = connections_.size();
 }
@@ -221,6 +271,9 @@ void RedisServer::enforce_memory_limit() {
 
 void RedisServer::close_idle(Instant now) {
   next_sweep_ = now + 500ms;
+  credentials_.warn_if_invalid(process_.session.clock().wall());
+  while (!handshakes_.empty() && now - connections_.at(*handshakes_.begin()).opened_at > kPatience)
+    drop(*handshakes_.begin(), kStalledHandshake);
   for (auto next = connections_.begin(); next != connections_.end();) {
     const auto& [id, connection] = *next++;
     const Conversation& conversation = *connection.conversation;

@@ -3,22 +3,27 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "libkv/base/log.h"
+#include "libkv/gateway/credentials.h"
+#include "libkv/gateway/gateway_process.h"
 #include "libkv/gateway/http_server.h"
 #include "libkv/gateway/listeners.h"
 #include "libkv/gateway/redis/connection/conversation.h"
 #include "libkv/gateway/redis/connection/hidden_error_log.h"
+#include "libkv/gateway/tls_stream.h"
 
 namespace kv::redis {
 
 class RedisServer {
  public:
-  /// `shared` and `log` must outlive it. It stops once `stop_signals` can be read.
-  RedisServer(SharedState& shared, std::vector<Listener> listeners, int stop_signals, Log& log);
+  /// The references must outlive it. It follows the signals of `process`.
+  RedisServer(SharedState& shared, std::vector<Listener> listeners, Credentials& credentials,
+              const GatewayProcess& process);
 
   /// From now on serve() drives this server, too.
   void serve_too(std::unique_ptr<HttpServer> metrics);
@@ -40,6 +45,7 @@ class RedisServer {
     std::shared_ptr<Conversation> conversation;
     Instant active_at{};  ///< When bytes last moved.
     Instant opened_at{};
+    std::unique_ptr<TlsStream> tls = nullptr;
 
     uint32_t events = 0;  ///< That the poller waits for.
     size_t held_bytes = 0;
@@ -50,6 +56,9 @@ class RedisServer {
 
   void poll_for(int socket, uint64_t id, uint32_t before, uint32_t events) const;
   void accept_all(const Listener& listener);
+  bool make_room(Instant now);
+  void shake_hands(uint64_t id, Connection& connection);
+  void reload();
   void begin_stop();
   void wake(uint64_t id);
   void read(Connection& connection);
@@ -65,10 +74,12 @@ class RedisServer {
   Log& log_;
   HiddenErrorLog warnings_;
   std::vector<Listener> listeners_;
-  const int stop_signals_;
+  Credentials& credentials_;
+  const GatewayProcess& process_;
   Descriptor poller_;
   std::unique_ptr<HttpServer> metrics_;
   std::unordered_map<uint64_t, Connection> connections_;
+  std::set<uint64_t> handshakes_;  // The connections whose TLS handshake has not ended.
   std::vector<uint64_t> woken_;
   std::vector<char> buffer_;
   size_t held_bytes_ = 0;

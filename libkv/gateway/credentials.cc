@@ -1,17 +1,16 @@
-#include "libkv/gateway/http/credentials.h"
+#include "libkv/gateway/credentials.h"
 
-#include "libkv/command/keys/shown_record.h"
+#include "libkv/cli/units.h"
 #include "libkv/gateway/gateway_settings.h"
 
-namespace kv::http {
+namespace kv {
 
 Status Credentials::load_certificate(WallTime now) {
-  if (settings_.has("http.certificate_file") != settings_.has("http.private_key_file"))
-    return fail(ErrorKind::invalid,
-                "TLS needs both http.certificate_file and http.private_key_file");
-  if (!settings_.has("http.certificate_file")) return {};
-  KV_ASSIGN(auto loaded, TlsCertificate::load(settings_.text("http.certificate_file"),
-                                              settings_.text("http.private_key_file")));
+  const std::string chain = section_ + ".certificate_file", key = section_ + ".private_key_file";
+  if (settings_.has(chain) != settings_.has(key))
+    return fail(ErrorKind::invalid, "TLS needs both " + chain + " and " + key);
+  if (!settings_.has(chain)) return {};
+  KV_ASSIGN(auto loaded, TlsCertificate::load(settings_.text(chain), settings_.text(key)));
   if (certificate_ && now <= certificate_->expiry() && now > loaded->expiry())
     return loaded->check_dates(now);
   certificate_ = std::move(loaded);
@@ -26,7 +25,7 @@ void Credentials::reload(WallTime now, std::string* token) {
     if (outcome) return log_.info("reloaded", {{"what", what}});
     log_.error("reload_failed", {{"keeps_previous", what}, {"why", outcome.error().what}});
   };
-  if (settings_.has("http.token_file"))
+  if (token != nullptr && settings_.has("http.token_file"))
     report("token", read_secret(settings_.text("http.token_file")).map([token](std::string read) {
       *token = std::move(read);
     }));
@@ -41,4 +40,4 @@ void Credentials::warn_if_invalid(WallTime now) {
   }
 }
 
-}  // namespace kv::http
+}  // namespace kv

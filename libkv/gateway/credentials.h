@@ -1,4 +1,4 @@
-// The token and the TLS certificate of kv-http, which it reads again on SIGHUP. Not thread-safe.
+// A gateway's TLS certificate and kv-http's token, which are read again on SIGHUP. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -8,19 +8,20 @@
 #include "libkv/cli/settings.h"
 #include "libkv/gateway/tls_certificate.h"
 
-namespace kv::http {
+namespace kv {
 
 class Credentials {
  public:
-  /// Both arguments must outlive it.
-  Credentials(const Settings& settings, Log& log) : settings_(settings), log_(log) {}
+  /// `settings` and `log` must outlive it.
+  Credentials(const Settings& settings, std::string section, Log& log)
+      : settings_(settings), section_(std::move(section)), log_(log) {}
 
   /// Errors: as TlsCertificate::load(). An expired certificate is an error only if it would replace
   /// one that has not expired.
   Status load_certificate(WallTime now);
   /// Reads the certificate and the token again, and logs the outcome. If one of them is faulty, its
   /// previous value stays in use.
-  void reload(WallTime now, std::string* token);
+  void reload(WallTime now, std::string* token = nullptr);
   /// Warns once an hour while clients would refuse the certificate because of its dates.
   void warn_if_invalid(WallTime now);
   /// Returns null without TLS.
@@ -28,9 +29,10 @@ class Credentials {
 
  private:
   const Settings& settings_;
+  const std::string section_;
   Log& log_;
   std::shared_ptr<const TlsCertificate> certificate_;
   WallTime next_warning_{};
 };
 
-}  // namespace kv::http
+}  // namespace kv
