@@ -52,9 +52,9 @@ void bound_queues(DaemonKind kind, const MemberSettings& settings, NetOptions* n
   net->inbox_bytes_max = std::clamp(memory / 16, kInboxLeast, net->inbox_bytes_max);
   if (kind != DaemonKind::repair) {
     net->queued_bytes_max = std::clamp(memory / 4, kQueuedLeast, net->queued_bytes_max);
-  } else if (const std::optional<MemoryLimit> limit = find_memory_limit()) {
+  } else if (const std::vector<MemoryLimit> limits = find_memory_limits(); !limits.empty()) {
     net->queued_bytes_max =
-        std::clamp<size_t>(limit->bytes / 8, kQueuedLeast, net->queued_bytes_max);
+        std::clamp<size_t>(limits.front().bytes / 8, kQueuedLeast, net->queued_bytes_max);
   }
 }
 

@@ -133,7 +133,7 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 
 *redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
 	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the
-	wildcard _0.0.0.0_, needs both _password\_file_ and _plaintext_.
+	wildcard _0.0.0.0_, needs _password\_file_, and either _certificate\_file_ or _plaintext_.
 
 *redis.databases* = a name or a list of names; default *redis*
 	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp, and have no default time to live
@@ -143,8 +143,15 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	A file that contains, on one line, the password that clients must send with AUTH or HELLO. It must be readable only by its
 	owner. kv-redis reads it at startup. If this is not set, clients need no password.
 
+*redis.certificate_file* = text
+	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only TLS, and
+	_private\_key\_file_ is required.
+
+*redis.private_key_file* = text
+	A PEM file that contains the certificate's unencrypted private key. It must be readable only by its owner.
+
 *redis.plaintext* = true or false; default *false*
-	Allows kv-redis to listen beyond the loopback, although the password and the data then cross the network unencrypted.
+	Allows kv-redis to listen beyond the loopback without TLS, although the password and the data then cross the network unencrypted.
 
 *redis.scripts* = true or false; default *true*
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
@@ -215,7 +222,7 @@ kv-http reads the files that are named here at its start, and again on SIGHUP.
 
 # MEMORY LIMITS
 
-If a daemon's control group has a memory limit, as in a container or with systemd's *MemoryMax*, the daemon lowers its default
+If a daemon's control group or one above it has a memory limit, as in a container or with systemd's *MemoryMax* or *MemoryHigh*, the daemon lowers its default
 _memory_ at its start, and logs _memory\_fitted_. *kv-config*(1) does not show that.
 
 - A kv-node or kv-coordinator with a limit of its own takes three quarters of it.
@@ -224,8 +231,9 @@ _memory_ at its start, and logs _memory\_fitted_. *kv-config*(1) does not show t
 - A gateway takes a third.
 
 A setting that you have given is never changed. If it exceeds the limit, or the settings of kv-node and kv-coordinator and those
-64 MiB exceed a shared one, the daemon logs the warning _memory\_exceeds\_limit_. Several members or gateways that share one limit
-need explicit settings.
+64 MiB exceed a shared one, the daemon logs the warning _memory\_exceeds\_limit_. What a large _value\_bytes\_max_ adds counts, too, and a gateway counts
+1.5 times its setting. Several members or gateways that share one limit need explicit settings. So does a container under version 2
+of control groups whose only limit is on a group above it, which the kernel hides.
 
 # VALUES
 

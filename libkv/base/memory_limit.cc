@@ -1,6 +1,8 @@
 #include "libkv/base/memory_limit.h"
 
+#include <algorithm>
 #include <fstream>
+#include <optional>
 #include <sstream>
 
 #include <unistd.h>
@@ -58,27 +60,38 @@ std::optional<GroupDirectory> directory_of(const MemoryGroup& group, const std::
   return found;
 }
 
-/// Without a limit, version 2 has the word "max", and version 1 a number near 2^63.
-std::optional<uint64_t> limit_in(const std::string& path) {
+/// Reads the first word of the file, or the one after `label`. Without a limit, version 2 has the
+/// word "max", and version 1 a number near 2^63.
+std::optional<uint64_t> limit_in(const std::string& path, const std::string& label = "") {
+  std::ifstream file(path);
+  for (std::string word; word != label && file >> word;) continue;
   uint64_t bytes = 0;
-  if (std::ifstream(path) >> bytes && bytes < uint64_t{1} << 62) return bytes;
+  if (file >> bytes && bytes < uint64_t{1} << 62) return bytes;
   return std::nullopt;
 }
 
 }  // namespace
 
-std::optional<MemoryLimit> find_memory_limit(const std::string& root) {
+std::vector<MemoryLimit> find_memory_limits(const std::string& root) {
   const std::optional<MemoryGroup> group = memory_group_of(root + "/proc/self");
   const std::optional<GroupDirectory> directory = group ? directory_of(*group, root) : std::nullopt;
-  if (!directory) return std::nullopt;
-  const char* name = group->is_version_1 ? "/memory.limit_in_bytes" : "/memory.max";
+  if (!directory) return {};
   bool is_shared = memory_group_of(root + "/proc/" + std::to_string(::getppid())) == group;
-  std::optional<MemoryLimit> lowest;
+  std::vector<MemoryLimit> limits;
   for (std::string below = directory->below;; below.erase(below.rfind('/')), is_shared = true) {
-    const std::optional<uint64_t> bytes = limit_in(directory->mount_point + below + name);
-    if (bytes && (!lowest || *bytes <= lowest->bytes)) lowest = MemoryLimit{*bytes, is_shared};
-    if (below.empty()) return lowest;
+    // Above memory.high, a process without swap space almost stops.
+    for (const char* name : {"/memory.limit_in_bytes", "/memory.max", "/memory.high"})
+      if (const auto bytes = limit_in(directory->mount_point + below + name))
+        limits.push_back({*bytes, is_shared});
+    if (below.empty()) break;
   }
+  // Version 1 also shows the limits of the ancestors that are not mounted.
+  const auto inherited =
+      limit_in(directory->mount_point + "/memory.stat", "hierarchical_memory_limit");
+  if (inherited && inherited != limit_in(directory->mount_point + "/memory.limit_in_bytes"))
+    limits.push_back({*inherited, true});
+  std::ranges::stable_sort(limits, {}, &MemoryLimit::bytes);
+  return limits;
 }
 
 }  // namespace kv

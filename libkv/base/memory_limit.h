@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <vector>
 
 namespace kv {
 
@@ -15,8 +15,8 @@ struct MemoryLimit {
   bool is_shared = false;
 };
 
-/// Returns the lowest limit of the group and its ancestors, or nothing if none is set or readable.
-/// `root` is put before every path.
-std::optional<MemoryLimit> find_memory_limit(const std::string& root = "");
+/// Returns the readable limits of the group and its ancestors, the lowest first. A higher one still
+/// matters if it is shared. `root` is put before every path.
+std::vector<MemoryLimit> find_memory_limits(const std::string& root = "");
 
 }  // namespace kv

@@ -62,9 +62,9 @@ Status check_range(const Settings& settings, const char* name, uint64_t max) {
 }
 
 Result<uint64_t> coordinator_memory_of(const Settings& settings, uint64_t value_bytes_max) {
-  constexpr uint64_t kLargestValues = 16;
   const uint64_t bytes = settings.size("coordinator.memory");
-  if (bytes >= kCoordinatorMemoryBytesMin) return std::max(bytes, kLargestValues * value_bytes_max);
+  if (bytes >= kCoordinatorMemoryBytesMin)
+    return std::max(bytes, kCoordinatorValuesMin * value_bytes_max);
   return fail(ErrorKind::invalid, settings.find("coordinator.memory")->origin +
                                       ": coordinator.memory must be at least 128MiB");
 }

@@ -13,6 +13,8 @@
 namespace kv {
 
 inline constexpr uint64_t kCoordinatorMemoryBytesMin = 128u << 20;
+/// Whatever their memory settings are, these daemons take so many times value_bytes_max.
+inline constexpr uint64_t kCoordinatorValuesMin = 16, kGatewayValuesMin = 4;
 
 struct MemoryFit {
   uint64_t bytes = 0;  ///< The setting's value now.
@@ -25,7 +27,7 @@ struct MemoryFit {
 MemoryFit fit_memory(const Settings& settings, const std::string& name,
                      const std::optional<MemoryLimit>& limit);
 
-/// Fits the setting into this process's limit, and logs the result.
+/// Fits the setting into this process's limits, and logs the result.
 void apply_memory_limit(const std::string& name, Settings* settings, Log& log);
 
 }  // namespace kv

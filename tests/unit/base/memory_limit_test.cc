@@ -23,14 +23,17 @@ class MemoryLimitTest : public ::testing::Test {
           "35 24 0:30 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw");
   }
   std::string limit() const {
-    const std::optional<MemoryLimit> found = find_memory_limit(root_);
-    return found ? std::to_string(found->bytes) + (found->is_shared ? " shared" : " own") : "none";
+    std::string text;
+    for (const MemoryLimit& each : find_memory_limits(root_))
+      text += (text.empty() ? "" : ", ") + std::to_string(each.bytes) +
+              (each.is_shared ? " shared" : " own");
+    return text.empty() ? "none" : text;
   }
 
   std::string root_ = std::filesystem::temp_directory_path() / "kv-cgroup-XXXXXX";
 };
 
-TEST_F(MemoryLimitTest, TheLowestLimitOfAUnitAndItsSlicesCounts) {
+TEST_F(MemoryLimitTest, EveryLimitOfAUnitAndItsSlicesCounts) {
   EXPECT_EQ(limit(), "none");
   mount_version_2();
   write("/proc/self/cgroup", "0::/kv.slice/kv-node@1.service");
@@ -39,7 +42,8 @@ TEST_F(MemoryLimitTest, TheLowestLimitOfAUnitAndItsSlicesCounts) {
   write("/sys/fs/cgroup/kv.slice/memory.max", "2000");
   EXPECT_EQ(limit(), "2000 shared");
   write("/sys/fs/cgroup/kv.slice/kv-node@1.service/memory.max", "1000");
-  EXPECT_EQ(limit(), "1000 own");
+  write("/sys/fs/cgroup/kv.slice/memory.high", "1500");
+  EXPECT_EQ(limit(), "1000 own, 1500 shared, 2000 shared");
 }
 
 TEST_F(MemoryLimitTest, AContainersLimitIsSharedIfItHasTheParentProcess) {
@@ -61,7 +65,10 @@ TEST_F(MemoryLimitTest, Version1MayHaveOnlyTheContainersGroupMounted) {
   write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
   EXPECT_EQ(limit(), "none");
   write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "1000");
+  write("/sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit 1000");
   EXPECT_EQ(limit(), "1000 own");
+  write("/sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit 500");
+  EXPECT_EQ(limit(), "500 shared, 1000 own");
 }
 
 }  // namespace

@@ -43,6 +43,16 @@ TEST_F(MemoryFitTest, ASettingStaysAndTheOtherDaemonTakesTheRest) {
   EXPECT_EQ(fit("node", 1024, true).warning, "");
 }
 
+TEST_F(MemoryFitTest, LargeValuesCount) {
+  set("value_bytes_max", "20MiB");
+  EXPECT_EQ(member(640, true).first, 640 - 64 - 16 * 20);
+  EXPECT_EQ(fit("node", 640, true).warning, "");
+  EXPECT_TRUE(fit("node", 512, true).warning.ends_with("value_bytes_max"));
+  for (const char* daemon : {"node", "coordinator", "redis", "http"})
+    EXPECT_NE(fit(daemon, 110, false).warning, "") << daemon;
+  EXPECT_NE(fit("coordinator", 300, false).warning, "");
+}
+
 TEST_F(MemoryFitTest, WarnsIfTheSettingsOrTheirMinimumsCannotFit) {
   EXPECT_NE(fit("node", 128, true).warning, "");
   set("node.memory", "1GiB");
