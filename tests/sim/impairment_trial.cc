@@ -99,7 +99,7 @@ class ImpairmentTrial {
   ImpairmentTrial(SimCluster& cluster, uint64_t seed)
       : cluster_(cluster),
         seed_(seed),
-        member_(*cluster.members()[seed / 3 % cluster.members().size()]),
+        member_(*cluster.members()[seed / 4 % cluster.members().size()]),
         admin_(cluster, seed) {}
 
   void run() {
@@ -125,12 +125,15 @@ class ImpairmentTrial {
   }
 
  private:
-  void start_load() {
+  bool tries_limit() const { return seed_ % 4 == 0; }
+
+  void start_load(MemberNumber first_listed = 1) {
     for (int i = 0; i < 3; ++i) {
       SimApplicationOptions options;
       options.host = next_host_++;
       options.seed = seed_ * next_host_;
-      options.listed = {1, 2, 3};
+      options.listed = {first_listed, static_cast<MemberNumber>(first_listed % 5 + 1),
+                        static_cast<MemberNumber>((first_listed + 1) % 5 + 1)};
       options.routes = options.is_daemon = true;
       loads_.emplace_back(cluster_, options, record_);
     }
@@ -147,13 +150,17 @@ class ImpairmentTrial {
 
   /// Returns the words that kv-status must have after the member's name.
   std::string begin_fault() {
-    if (seed_ % 3 == 0) {
+    if (seed_ % 4 == 3) {
       is_filling_ = true;
       keep_disk_full();
       return "'s kv-node takes";
     }
+    if (tries_limit()) {
+      cluster_.network().damage_link(member_.number(), {.is_at_limit = true});
+      return "'s kv-coordinator turns connections away";
+    }
     cluster_.network().damage_link(
-        member_.number(), seed_ % 3 == 1 ? BadLink{.frame_bytes_max = 1400} : BadLink{.loss = 0.3});
+        member_.number(), seed_ % 4 == 1 ? BadLink{.frame_bytes_max = 1400} : BadLink{.loss = 0.3});
     return " loses packets";
   }
 
@@ -178,7 +185,10 @@ class ImpairmentTrial {
   ServiceRecord measure() {
     cluster_.run_for(10s);
     record_ = {cluster_.scheduler().now()};
-    cluster_.run_for(18s);
+    cluster_.run_for(15s);
+    // Only new clients meet a limit on connections.
+    if (tries_limit()) start_load(member_.number());
+    cluster_.scheduler().run_until(record_.since + 18s);
     read_troubles();
     cluster_.scheduler().run_until(record_.since + 40s);
     const Duration age = age_of_values();

@@ -709,9 +709,10 @@ void Nemesis::damage_a_link() {
   const SimHost host = any_member().number();
   count(FaultClass::bad_link);
   SimNetwork& network = cluster_.network();
-  network.damage_link(host, random_.chance(0.5)
-                                ? BadLink{.loss = 0.4 * random_.unit()}
-                                : BadLink{.frame_bytes_max = 200 + random_.below(1200)});
+  BadLink link = random_.chance(0.5) ? BadLink{.loss = 0.4 * random_.unit()}
+                                     : BadLink{.frame_bytes_max = 200 + random_.below(1200)};
+  link.is_at_limit = random_.chance(0.3);
+  network.damage_link(host, link);
   cluster_.scheduler().after(between(1s, 8s), [&network, host] { network.damage_link(host, {}); });
 }
 

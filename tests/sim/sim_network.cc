@@ -69,6 +69,19 @@ bool SimProcess::is_away(PeerId peer) const {
          !network_.is_listening(network_.resolve(host_, to->second));
 }
 
+bool SimProcess::admits_connection() const {
+  const auto link = network_.bad_links_.find(host_);
+  if (link == network_.bad_links_.end() || !link->second.is_at_limit) return true;
+  ++network_.turned_away_[id_];
+  return false;
+}
+
+ConnectionLimit SimProcess::connection_limit() const {
+  const auto count = network_.turned_away_.find(id_);
+  if (count == network_.turned_away_.end()) return {};
+  return {count->second, "the simulated connections"};
+}
+
 /// As the real transport does, it reports a connection as busy for a while after it last moved.
 LinkState SimProcess::measure(PeerId peer, Instant now) {
   const auto to = outgoing_.find(static_cast<uint64_t>(peer));

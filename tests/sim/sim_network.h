@@ -41,6 +41,7 @@ struct BadLink {
   double loss = 0;  ///< The share of packets that are lost, in both directions.
   /// A larger frame never reaches the host, so its connection breaks after kTcpSilenceMax.
   size_t frame_bytes_max = SIZE_MAX;
+  bool is_at_limit = false;  ///< The host resets the new connections of applications.
 };
 
 /// The time that a process needs for what it receives or sends. Each message that it sends also
@@ -63,6 +64,9 @@ class SimProcess final : public Transport {
   void drive(LoopHandler* handler);
   /// The process is dead: nothing reaches the handler any more.
   void detach();
+  /// Returns false, and counts the connection, if the host is at its limit.
+  bool admits_connection() const;
+  ConnectionLimit connection_limit() const override;
   /// A stall: what arrives waits, ticks do not come, until the time given.
   void stall_until(Instant until);
   /// From now on, each turn keeps the process busy for the cost of its frames.
@@ -199,6 +203,7 @@ class SimNetwork {
   Duration centre_distance_{};
   std::map<SimHost, uint64_t> rates_;
   std::map<SimHost, BadLink> bad_links_;
+  std::map<uint64_t, uint64_t> turned_away_;  ///< Connections, by process.
   struct Stall {
     Instant begin{}, end{};
     bool breaks = false;

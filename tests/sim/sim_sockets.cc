@@ -108,7 +108,7 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
   bool is_cut() const { return network_.is_cut(owner_.host_, member_); }
   void accept() {
     const SimProcess* listener = network_.listener(endpoint_);
-    accepted_by_ = listener != nullptr ? listener->id() : 0;
+    accepted_by_ = listener != nullptr && listener->admits_connection() ? listener->id() : 0;
   }
   /// Returns the process that has accepted the connection, if it still runs.
   const SimProcess* coordinator() const {
