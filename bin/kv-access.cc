@@ -8,25 +8,31 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-access",
       .summary = "Let clients connect over tcp, each by a key of its own",
-      .arguments = {{"ACTION",
-                     "list, add NAME, remove NAME, new-client NAME, public-key, cluster-key or "
-                     "new-cluster-key",
-                     &options.words}},
+      .arguments =
+          {{"ACTION",
+            "list, add NAME, alter NAME, remove NAME, new-client NAME, public-key, cluster-key or "
+            "new-cluster-key",
+            &options.words}},
       .options =
           {
-              {"--role", "ROLE", "add: read, write (and read) or admin (read)", &options.role},
-              {"--keyspace-only", "NAME", "add: only this keyspace; may be given several times",
-               &options.keyspaces},
+              {"--role", "ROLE", "add, alter: read, write or admin; add's default is read",
+               &options.role},
+              {"--keyspace-only", "NAME",
+               "add, alter: only this keyspace; may be given several times", &options.keyspaces},
+              {"--all-keyspaces", "", "alter: lift the limit to some keyspaces",
+               &options.all_keyspaces},
               {"--dc", "NAME", "add: list this data centre's coordinators first", &options.dc},
               {"--public-key", "KEY", "add: register the key of a file from new-client",
                &options.public_key},
-              {"--if-absent", "", "add: succeed if the same client exists; no file is printed then",
+              {"--if-absent", "",
+               "add: succeed, and print no file, if the client exists or its key was revoked",
                &options.if_absent},
               {"--json", "", "list: print JSON", &options.json},
           },
       .examples = {{"kv-access new-cluster-key >cluster.key", "the key that all members have"},
                    {"kv-access add web --role write >web.toml", "a client, with its settings"},
                    {"KV_CONFIG=web.toml kv-get greeting", "what the client then does"},
+                   {"kv-access alter web --role read", "change its role while it stays connected"},
                    {"kv-access new-client web --endpoint tcp://kv1:7003,tcp://kv2:7003 >web.toml",
                     "a client's file, before the cluster exists"},
                    {"kv-access add web --if-absent --public-key \"$(kv-access public-key --config "

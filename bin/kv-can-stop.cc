@@ -8,6 +8,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/voter_majority.h"
 
@@ -73,5 +74,8 @@ int main(int argc, char** argv) {
   messages.say("without member " + member + " reads or writes fail in " +
                std::to_string(lost.size()) + " partitions: " + kv::partitions_text(lost));
   say_who_does_not_count(messages, *status.find("members"), *number);
+  for (const kv::MemberNumber lossy : kv::lossy_without(*found, *number))
+    messages.say("member " + std::to_string(lossy) +
+                 " does not count, because it loses packets: see kv-status");
   return kv::to_int(kv::ExitCode::no);
 }

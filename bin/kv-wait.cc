@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <string>
 
+#include <unistd.h>
+
 #include "libkv/cli/options.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
@@ -31,12 +33,27 @@ void say_missing(const kv::Messages& messages, const kv::Waited& waited) {
     messages.say("and " + std::to_string(waited.missing.size() - shown) + " more");
 }
 
+struct OwnMember {
+  uint64_t number = 0;
+  std::string endpoint;  ///< Of its coordinator.
+  bool is_on_this_host = false;
+};
+
+/// Returns the member that the settings describe. Its number is 0 if there is none.
+OwnMember own_member(const kv::ClientFlags& flags) {
+  const auto settings = kv::load_settings(kv::setting_sources(flags));
+  if (!settings || !settings->has("member") || !settings->has("coordinator.endpoint")) return {};
+  return {settings->number("member"), settings->text("coordinator.endpoint"),
+          settings->has("directory") && ::access(settings->text("directory").c_str(), F_OK) == 0};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   bool ready = false;
   bool settled = false;
   bool idle = false;
+  bool self = false;
   bool json = false;
   std::optional<uint64_t> member;
   kv::ClientFlags flags;
@@ -52,10 +69,12 @@ int main(int argc, char** argv) {
                    "until it is settled, and no flush, compaction or purge runs or is due", &idle},
                   {"--member", "N", "ask only about this member; the goal is --ready by default",
                    &member},
+                  {"--self", "",
+                   "like --member, for the process on this host that the settings describe", &self},
                   {"--json", "", "print one JSON object, also after a timeout", &json}},
       .examples = {{"kv-wait --ready --timeout 30s", "after starting a cluster"},
                    {"kv-wait --settled && kv-status", "after a member has come back"},
-                   {"kv-wait --member 2 --timeout 2s", "as the readiness probe of a container"},
+                   {"kv-wait --self --timeout 2s", "as the readiness probe of a container"},
                    {"kv-wait --idle && du -s /var/lib/kv", "after many deletes"}},
   };
   kv::add_client_options(program, flags, false);
@@ -67,13 +86,22 @@ int main(int argc, char** argv) {
   const kv::Messages messages(program.name);
   if (member && (*member == 0 || *member > UINT16_MAX))
     return kv::to_int(kv::tell_usage(messages, "--member takes a number from 1 to 65535"));
-  ready = ready || (member && !settled && !idle);
+  if (self && member)
+    return kv::to_int(kv::tell_usage(messages, "--self does not go with --member"));
+  ready = ready || ((member || self) && !settled && !idle);
   if (ready + settled + idle != 1)
     return kv::to_int(
         kv::tell_usage(messages, "it needs exactly one of --ready, --settled and --idle"));
   if (!flags.timeout) flags.timeout = kTimeoutDefault;
   auto session = kv::Session::open(flags);
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
+  const OwnMember own = own_member(flags);
+  if (self && own.number == 0)
+    return kv::to_int(
+        kv::tell_usage(messages, "--self needs a member's settings in --config or KV_CONFIG"));
+  if (self) member = own.number;
+  self = self || (member == own.number && own.is_on_this_host && !flags.endpoint &&
+                  std::ranges::count(session->settings().endpoints, own.endpoint) > 0);
   kv::WaitGoal goal = ready ? kv::WaitGoal::ready : kv::WaitGoal::settled;
   if (idle) goal = kv::WaitGoal::idle;
   const auto say_blocker = [&messages](const std::string& why) { messages.say("blocked: " + why); };
@@ -82,6 +110,7 @@ int main(int argc, char** argv) {
                            {.goal = goal,
                             .timeout = session->settings().timeout,
                             .member = static_cast<kv::MemberNumber>(member.value_or(0)),
+                            .own_endpoint = self ? own.endpoint : "",
                             .on_blocked = say_blocker});
   if (json) {
     const kv::ExitCode printed = kv::print(messages, json_of(waited));

@@ -10,6 +10,7 @@ kv-access - let clients connect over tcp, each by a key of its own
 *kv-access* *new-cluster-key*++
 *kv-access* *cluster-key*++
 *kv-access* [options] *add* _NAME_ [*--role* _ROLE_] [*--dc* _DC_] [*--keyspace-only* _KEYSPACE_]...++
+*kv-access* [options] *alter* _NAME_ [*--role* _ROLE_] [*--all-keyspaces* | *--keyspace-only* _KEYSPACE_...]++
 *kv-access* [options] *new-client* _NAME_++
 *kv-access* [options] *public-key*++
 *kv-access* [options] *remove* _NAME_
@@ -34,11 +35,14 @@ lowest member. All data centres share one rotation, so add the clients of one da
 A running gateway or bulk command learns the other members by itself (routing), unless *KV_ENDPOINT* overrides the file. The list in the file does not follow changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
 
 If the output of *add*, *new-client* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
-read. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
+read. A file that root shares with another group by mode 640 keeps that. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
-*remove* revokes a client's key. That also applies to connections that are already open. A coordinator enforces a change as soon as it
-has the new cluster map; *add* and *remove* wait until all running members have it, as *kv-member*(1) describes. If one still lacks it after
+*alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and are logged as _admin\_change_. A coordinator enforces a change as soon as it
+has the new cluster map; the commands wait until all running members have it, as *kv-member*(1) describes. If one still lacks it after
 *--timeout*, they name it on stderr, and exit 0.
+
+The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
+While a member runs a version before 0.6.0, *remove* warns that the key is not remembered. A *kv-access* of such a version readmits any key.
 
 *list* prints the clients with their public keys. It is the default action.
 
@@ -61,10 +65,13 @@ needs no key, and only the daemon's own user can connect to it.
 # OPTIONS
 
 *--role* _ROLE_
-	What the client may do; _read_ if it is not given.
+	What the client may do; the default of *add* is _read_.
 
 *--keyspace-only* _KEYSPACE_
-	Limit the client to this keyspace. The option may be repeated. Without it, the client may use all keyspaces. An _admin_ cannot be limited.
+	Limit the client to this keyspace. The option may be repeated. Without it, a new client may use all keyspaces. An _admin_ cannot be limited.
+
+*--all-keyspaces*
+	With *alter*, let the client use all keyspaces.
 
 *--dc* _DC_
 	With *add*, list this data centre's coordinators first. Name the one in which the client runs, because _local-quorum_ means the

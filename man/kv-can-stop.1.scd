@@ -20,6 +20,7 @@ kv-can-stop - check whether reads and writes succeed without a member
   request. A cluster with fewer than three voters can never spare one, so there *kv-can-stop* only warns.
 
 Dead members do not count. A member whose kv-coordinator does not answer counts as stopped, and is named on stderr.
+For reads and writes, so does one that would still lose packets.
 
 # OPTIONS
 

@@ -49,6 +49,9 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 *--listen-time* _DURATION_
 	With *--founder*, how long all members must stay without a cluster before one is created. The default is _15s_.
 
+*--peers* _ENDPOINT_
+	With *--founder*, a name for all members, with the port of their kv-gossips. A cluster is created only if each of its addresses answers, and belongs to none.
+
 *--no-create*
 	With *--founder*, only wait until one of the members has a cluster.
 

@@ -161,6 +161,8 @@ the new owner repairs damaged data.
 *--if-absent*
 	With *add*, succeed if the member exists with this endpoint, and with the *--weight* or *--standby* that is given. Any
 	difference is an error. So is the number of a member that was removed or declared dead, which only a plain *add* may reuse.
+	While another new member has not been heard, the exit status is 3. A member of another cluster gets only a warning if its own
+	coordinator is among the endpoints.
 
 *--last-copies*
 	With *dead*, proceed although some keys may have no other replica. They are lost. The plan names their keyspaces, and the

@@ -128,6 +128,9 @@ A peer may announce its capabilities as a set of bits in *Hello*; otherwise it h
 |  512
 :  0.5.0
 :  Large transactions, holds and probes (map format 4)
+|  1024
+:  0.6.0
+:  Revoked keys
 
 Version 0.2.0 does not announce capability 2, and is recognised by _software_. A map that needs a capability is refused until
 every member that is not dead has reported it.
@@ -560,7 +563,7 @@ _read_:
 	  partition), _size\_limits_ (keyspace, bytes, share), _intents_ and _oldest\_intents_ (keyspace, age\_us). The last two are
 	  incomplete while _searches\_intents_ is true.
 	- gossip: _cluster_, _start\_judged_, _store\_failed_, _store\_error_, _store\_is\_retried_, _unreachable_ (live members that
-	  do not answer probes) and _silent\_seeds_.
+	  do not answer probes), _silent\_seeds_, _cluster\_age\_seconds_ and _other\_cluster_ (cluster, endpoint, members, age\_seconds).
 	- repair: _copies\_beyond\_repair_ (placement, partition), and _purge\_obstacles_ (member, and a kind: away, hints, refilling
 	  or voters).
 	- node and repair, since 0.4.0: _pending\_work_, the names of the background jobs that are running or due. It is empty when
@@ -574,6 +577,7 @@ _read_:
 	- _histograms_ adds the coordinator's _outcomes_ by kind of request, and the latencies of gets, puts, transactions, scans,
 	  _peers_ and log syncs. A histogram such as _get\_us\_counts_ has a pair for each non-empty bucket: its upper edge in
 	  microseconds, and its count since the start. _get\_us\_total_ is the sum of the times.
+	- _probe_ adds _not\_reached\_by_, the members for which *kv-wait --member* still waits.
 	- _sizes_ adds the node's _keyspaces_, each with its _id_, the number of _partitions_ read, and their live _keys_ and _bytes_.
 	  The request keeps a background count running for ten minutes. If it started the count, _census\_is\_new_ is true, and
 	  _keyspaces_ may be missing.
@@ -629,11 +633,16 @@ The other verbs need the role _admin_:
 *vouch*
 	Lets this member count without the voters' verdict. Returns the results as _node_ and _gossip_.
 
+*call-back*
+	A coordinator sends its _member_ and _process_ to another. If that reaches the member, it sends *called-back* with its own number and
+	the same _process_ over its own connection. It answers _ok_ if it reaches a majority.
+
 The coordinator forwards *roots*, *proofs*, *repair*, *verify*, *purge*, *compact* and *accept-loss* to its member's kv-node or
 kv-repair. It returns member, epoch, and that daemon's report under the verb's name. If a daemon fails or does not respond, the
 answer is still _ok_, and _error_ and _detail_ replace the daemon's report. This also applies to *status*, *explain* and *vouch*.
 
 A kv-gossip itself answers *founder* with its _seeds_ and the _partitions_ that such a question last named, and *known-members* with the members of all maps that it or its peers have had.
+Two kv-gossips of different clusters send each other *other-cluster*, with the fields of _other\_cluster_.
 
 # MESSAGES BETWEEN DAEMONS
 
@@ -792,7 +801,8 @@ a full disk, and bit 5 if kv.toml differs from the map. _liveness_ is 0 for aliv
 
 ```
 map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
-            keyspaces, reason, clients, dropped keyspace ids, moves paused]
+            keyspaces, reason, clients, dropped keyspace ids, moves paused, revoked keys]
+             a revoked key: the last 8 bytes of the public key, as a big-endian u64
              format: 4 while a keyspace has large transactions, else 3 while one may have intents,
              else 2 while one has key groups, else 1
              the last three: omitted from the end if empty or false

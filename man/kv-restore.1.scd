@@ -71,7 +71,8 @@ never lowered or removed. Under a limit, *--exact* and *--prefix* first make the
 
 Clients are added only if all keys were restored, and are skipped if another has their name or key. Their files work again if
 the cluster has the old cluster's key and endpoints. In the original cluster, a client that was removed since stays removed. Any
-other cluster gets all clients, so remove revoked ones again.
+other cluster gets all clients that it has not revoked itself, so remove those again that were revoked after the backup. It also gets the
+list of revoked keys (*kv-access*(1)), unless a member runs a version before 0.6.0.
 
 # RESTORING A DUMP
 

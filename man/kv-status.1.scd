@@ -72,7 +72,7 @@ A _trouble:_ line reports a problem that needs an admin:
 - *Network.* It is split, a member without a cluster map has had no answer from its seeds for ten seconds, or a member has not
   answered ten direct probes of another (*kv-gossip*(8)).
 - *Identity.* A daemon is displaced, an address leads to the wrong member, or a member has an outdated cluster key. A process
-  runs that must not: a dead member, a clone, or a member of another cluster.
+  runs that must not: a dead member or a clone. If two clusters meet, both show the age and size of each.
 - *Settings.* An endpoint, label or weight in a member's kv.toml differs from the cluster map, which takes precedence. A member
   is older than 0.3.0 although a keyspace has key groups (_too\_old_ in *--json*).
 - *Clocks.* A clock differs from the others by more than a second, or the time is disputed. Correct a wrong clock before a

@@ -9,7 +9,8 @@ kv-wait - wait until the cluster is ready, settled or idle
 *kv-wait* *--ready* [options]++
 *kv-wait* *--settled* [options]++
 *kv-wait* *--idle* [options]++
-*kv-wait* *--member* _N_ [options]
+*kv-wait* *--member* _N_ [options]++
+*kv-wait* *--self* [options]
 
 # DESCRIPTION
 
@@ -66,7 +67,14 @@ the voters or more have lost their directories.
 
 *--member* _N_
 	Ask only about this member, as a readiness probe must. It is ready when it is in the cluster, its four daemons serve, and the voters have confirmed its
-	start. Other members may then go down. With *--settled* it must also have no hints, owed repairs or refills, and with *--idle* no background work.
+	start. With *--settled* it must also have no hints, owed repairs or refills, and with *--idle* no background work.
+
+	Once after each start, it must also be reached by the members that it reaches, whose DNS caches may have its old address. Members before 0.6.0, and those that reach no
+	majority, do not count. Later failures of others never make it unready.
+
+*--self*
+	Like *--member*, for the member whose settings are in *--config*. Only its process on this host is asked, wherever its name leads. *--member* does the same
+	if the settings are that member's, its directory is on this host, its coordinator is among the endpoints, and *--endpoint* is not given.
 
 *--json*
 	Print one JSON object, also after a timeout, with _reached_, _seconds_ and _missing_.
@@ -94,7 +102,7 @@ the voters or more have lost their directories.
 ; include exit-denied
 
 *8*
-	stdout cannot be written.
+	The settings file cannot be read, or stdout cannot be written.
 
 # EXAMPLES
 

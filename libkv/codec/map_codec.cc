@@ -350,10 +350,12 @@ std::vector<T> decode_list(MsgpackReader& reader, T (*decode)(MsgpackReader&), s
 std::string encode_map(const ClusterMap& map) {
   MsgpackWriter writer;
   // Later fields are there as far as one of them says something.
-  const bool has_dropped = !map.dropped.empty() || map.moves_paused;
+  const bool has_revoked = !map.revoked_keys.empty();
+  const bool has_paused = map.moves_paused || has_revoked;
+  const bool has_dropped = !map.dropped.empty() || has_paused;
   const bool has_clients = !map.clients.empty() || has_dropped;
-  writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) +
-               (map.moves_paused ? 1 : 0));
+  writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) + (has_paused ? 1 : 0) +
+               (has_revoked ? 1 : 0));
   writer.unsigned_integer(map.has_large_transactions() ? kMapFormatWithLargeIntents
                           : map.may_have_intents()     ? kMapFormatWithIntents
                           : map.has_key_groups()       ? kMapFormatWithGroups
@@ -370,7 +372,9 @@ std::string encode_map(const ClusterMap& map) {
   if (!has_dropped) return writer.take();
   writer.array(map.dropped.size());
   for (const KeyspaceId id : map.dropped) writer.unsigned_integer(id);
-  if (map.moves_paused) writer.boolean(true);
+  if (has_paused) writer.boolean(map.moves_paused);
+  if (has_revoked) writer.array(map.revoked_keys.size());
+  for (const uint64_t fingerprint : map.revoked_keys) writer.unsigned_integer(fingerprint);
   return writer.take();
 }
 
@@ -400,6 +404,11 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   if (extra > 0) {
     --extra;
     map.moves_paused = reader.boolean();
+  }
+  if (extra > 0) {
+    --extra;
+    map.revoked_keys.resize(reader.array(1, ClusterMap::kRevokedKeysMax));
+    for (uint64_t& fingerprint : map.revoked_keys) fingerprint = reader.unsigned_integer();
   }
   reader.skip(extra);
   KV_TRY(reader.finish("cluster map"));

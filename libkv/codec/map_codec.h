@@ -8,7 +8,9 @@
 // and the format 4 while those may list more keys than version 0.4.0 decodes.
 //
 //   map        [1 to 4, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
-//               keyspaces, reason, clients]      the last is missing where there are none
+//               keyspaces, reason]
+//                then the clients, the dropped keyspaces, whether moves are paused, and the revoked
+//                keys, as far as one is set
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
 //                then `grows` and the target N, as far as one of them is set

@@ -54,6 +54,7 @@ cold_sources += files(
   'admin/member_command.cc',
   'admin/member_guards.cc',
   'admin/move_time.cc',
+  'admin/peer_search.cc',
   'admin/reclaim_command.cc',
   'admin/repair_command.cc',
   'admin/scale_command.cc',

@@ -32,6 +32,11 @@ Duration patience_with(const msg::Ask& ask) {
   return std::min(time_of(ask), kWaitDefault) / 2;
 }
 
+uint64_t number_argument(const msg::Ask& ask, std::string_view name) {
+  const Report* value = ask.arguments.find(name);
+  return value != nullptr ? value->as_unsigned().value_or(0) : 0;
+}
+
 /// The state in which a coordinator serves a verb. Each includes the one before it.
 enum class Needs : uint8_t {
   nothing,
@@ -69,6 +74,8 @@ const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
       {"accept-loss", admin, Needs::serving, &AdminDesk::forward_to_node, true},
       {"repair", admin, Needs::serving, &AdminDesk::forward_to_repair},
       {"vouch", admin, Needs::serving, &AdminDesk::vouch, true},
+      {"call-back", admin, Needs::serving, &AdminDesk::call_back},
+      {"called-back", admin, Needs::serving, &AdminDesk::note_call_back},
   };
   static constexpr Verb kUnknown{"", admin, Needs::serving, &AdminDesk::refuse_unknown};
   const Verb* verb = find_verb(kVerbs, name);
@@ -80,12 +87,13 @@ ClientRole AdminDesk::role_for(std::string_view verb) {
 }
 
 AdminDesk::AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self,
-                     MapWatch& watch, Outbox& outbox, OwnStatus own_status)
+                     MapWatch& watch, const Routing& routing, Outbox& outbox, OwnStatus own_status)
     : clock_(environment.clock),
       log_(environment.log),
       transport_(transport),
       self_(self),
       watch_(watch),
+      routing_(routing),
       outbox_(outbox),
       own_status_(std::move(own_status)),
       own_node_(transport.connect(self.endpoint(DaemonKind::node)), self.number),
@@ -173,10 +181,62 @@ void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Instant now) {
   gathering.report.set("gossip_lost", watch_.gossip_is_lost(now));
   gathering.report.set("settings_differ", settings_that_differ());
   gathering.report.set("coordinator", own_status_(ask.arguments, client_of(from)));
+  gathering.is_probe = ask.arguments.find("probe") != nullptr;
   ask_into(gathering, own_node_, "node", "status", ask.arguments);
   ask_into(gathering, watch_.gossip(), "gossip", "status", Report());
   ask_into(gathering, own_repair_, "repair", "status", Report());
   start(std::move(gathering));
+}
+
+/// The check begins once the voters have judged the start. Before, the member may reach nobody.
+void AdminDesk::report_reach(Report* status) {
+  if (!watch_.map()) return;
+  const Report* judged = (*status)["node"].find("start_judged");
+  if (judged != nullptr && judged->as_boolean() == true && watch_.identity().may_serve())
+    reach_.begin(*watch_.map(), clock_.now());
+  status->set("not_reached_by", report_of_members(reach_.awaited()));
+}
+
+/// The id of each question is the number of the member that is asked.
+void AdminDesk::ask_for_calls_back(Instant now) {
+  for (const MemberNumber member : reach_.on_tick(now)) {
+    const Addressee to = watch_.coordinator(member);
+    if (to.peer == PeerId::none || transport_.is_away(to.peer)) continue;
+    outbox_.add(to, msg::Ask{member, kWaitDefault, "call-back",
+                             Report::object()
+                                 .set("member", self_.number)
+                                 .set("process", watch_.identity().process())});
+  }
+}
+
+void AdminDesk::call_back(PeerId from, const msg::Ask& ask, Instant now) {
+  const auto reaches = [&](MemberNumber member) {
+    const PeerId node = watch_.node(member).peer;
+    return node != PeerId::none && !transport_.is_away(node) &&
+           routing_.candidate(member, now).live;
+  };
+  int lead = 0;
+  for (const MemberInfo& member : watch_.map()->members)
+    if (member.state != MemberState::dead) lead += reaches(member.number) ? 1 : -1;
+  const bool counts = lead > 0 && !watch_.gossip_is_lost(now);
+  tell(from, ask.id, counts ? Answer::ok : Answer::unavailable,
+       counts ? "" : "this member reaches no majority");
+  const auto asker = static_cast<MemberNumber>(number_argument(ask, "member"));
+  if (!reaches(asker)) return;
+  outbox_.add(watch_.coordinator(asker),
+              msg::Ask{0, kWaitDefault, "called-back",
+                       Report::object()
+                           .set("member", self_.number)
+                           .set("process", number_argument(ask, "process"))});
+}
+
+/// A caller that is not alive here has a kv-gossip whose heartbeats do not arrive yet.
+void AdminDesk::note_call_back(PeerId /*from*/, const msg::Ask& ask, Instant /*now*/) {
+  const auto caller = static_cast<MemberNumber>(number_argument(ask, "member"));
+  const auto seen = watch_.view().liveness.find(caller);
+  if (number_argument(ask, "process") == watch_.identity().process() &&
+      seen != watch_.view().liveness.end() && seen->second.liveness == Liveness::alive)
+    reach_.on_call_back(caller);
 }
 
 Report AdminDesk::settings_that_differ() const {
@@ -239,6 +299,8 @@ void AdminDesk::gather_explain(PeerId from, const msg::Ask& ask, Instant now) {
 }
 
 void AdminDesk::on_told(msg::Told told, Instant) {
+  if (told.id <= UINT16_MAX)
+    return reach_.on_answer(static_cast<MemberNumber>(told.id), told.answer == Answer::ok);
   const auto known = gathering_of_.find(told.id);
   if (known == gathering_of_.end()) return;
   const uint64_t number = known->second;
@@ -266,6 +328,7 @@ void AdminDesk::finish(const Gathering& gathering) {
     (in_replicas ? report["replicas"] : report)
         .set(place, Report::object().set("error", "unavailable").set("detail", "no answer"));
   }
+  if (gathering.is_probe) report_reach(&report);
   tell(gathering.from, gathering.ask_id, Answer::ok, "", std::move(report));
 }
 
@@ -297,8 +360,7 @@ void AdminDesk::propose_map(PeerId from, const msg::Ask& ask, Instant now) {
   if (!map) return tell(from, ask.id, Answer::invalid, map.error().what);
   if (watch_.identity().is_displaced() && !watch_.identity().may_propose(*map, now))
     return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
-  const Report* bits = ask.arguments.find("capabilities");
-  const Capabilities capabilities = bits != nullptr ? bits->as_unsigned().value_or(0) : 0;
+  const Capabilities capabilities = number_argument(ask, "capabilities");
   const msg::RequestId id = ++next_;
   changes_[id] = {from, ask.id,        std::nullopt, now + time_of(ask), watch_.view().epoch(),
                   0,    name_of(from), map->reason};
@@ -331,13 +393,14 @@ void AdminDesk::on_view(Instant now) {
 }
 
 Instant AdminDesk::next_wake() const {
-  Instant wake = Instant::max();
+  Instant wake = reach_.next_wake();
   for (const auto& [number, gathering] : gatherings_) wake = std::min(wake, gathering.deadline);
   for (const auto& [id, change] : changes_) wake = std::min(wake, change.deadline);
   return wake;
 }
 
 void AdminDesk::on_tick(Instant now) {
+  ask_for_calls_back(now);
   for (auto it = gatherings_.begin(); it != gatherings_.end();) {
     if (now < it->second.deadline) {
       ++it;

@@ -13,6 +13,8 @@
 #include <string_view>
 
 #include "libkv/base/environment.h"
+#include "libkv/coordinator/plan/routing.h"
+#include "libkv/coordinator/reach_check.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
@@ -30,7 +32,7 @@ class AdminDesk {
   using OwnStatus = std::function<Report(const Report& arguments, const ClientAccess* asker)>;
 
   AdminDesk(Environment& environment, Transport& transport, const MemberInfo& self, MapWatch& watch,
-            Outbox& outbox, OwnStatus own_status);
+            const Routing& routing, Outbox& outbox, OwnStatus own_status);
 
   /// Returns the role that a client needs for `verb`; admin if the verb is unknown.
   static ClientRole role_for(std::string_view verb);
@@ -51,6 +53,7 @@ class AdminDesk {
     Report report;
     std::map<msg::RequestId, std::string> awaited;  ///< To the member of the report it fills.
     Instant deadline{};
+    bool is_probe = false;  ///< It is a status for a readiness probe.
   };
   /// A map change that waits for the voters.
   struct Change {
@@ -77,6 +80,8 @@ class AdminDesk {
   void vouch(PeerId from, const msg::Ask& ask, Instant now);
   void create_keyspace(PeerId from, const msg::Ask& ask, Instant now);
   void propose_map(PeerId from, const msg::Ask& ask, Instant now);
+  void call_back(PeerId from, const msg::Ask& ask, Instant now);
+  void note_call_back(PeerId from, const msg::Ask& ask, Instant now);
   void refuse_unknown(PeerId from, const msg::Ask& ask, Instant now);
 
   const ClientAccess* client_of(PeerId peer) const;
@@ -89,6 +94,8 @@ class AdminDesk {
   void finish(const Gathering& gathering);
   void forward(Addressee to, PeerId from, const msg::Ask& ask, Instant now);
   void propose_keyspace(msg::RequestId id, Change& change, Instant now);
+  void report_reach(Report* status);
+  void ask_for_calls_back(Instant now);
   Report settings_that_differ() const;
   Report cluster() const;
   Report ring() const;
@@ -100,6 +107,7 @@ class AdminDesk {
   Transport& transport_;
   const MemberInfo self_;
   MapWatch& watch_;
+  const Routing& routing_;
   Outbox& outbox_;
   const OwnStatus own_status_;
   Addressee own_node_;
@@ -108,6 +116,7 @@ class AdminDesk {
   std::map<msg::RequestId, uint64_t> gathering_of_;
   std::map<msg::RequestId, Change> changes_;
   uint64_t next_ = 1;
+  ReachCheck reach_{self_.number, clock_.now()};
 };
 
 }  // namespace kv

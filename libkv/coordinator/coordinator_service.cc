@@ -102,7 +102,7 @@ CoordinatorService::CoordinatorService(Environment& environment, Transport& tran
       outbox_(transport),
       watch_(environment, DaemonKind::coordinator, self, nullptr, transport, outbox_),
       routing_(self.number, settings.routing),
-      admin_(environment, transport, self, watch_, outbox_,
+      admin_(environment, transport, self, watch_, routing_, outbox_,
              [this](const Report& arguments, const ClientAccess* asker) {
                return status(arguments, asker);
              }),
@@ -1066,7 +1066,7 @@ void CoordinatorService::on_tick(Instant now) {
   if (watch_.map()) traffic_.log_overload(*watch_.map(), now, environment_.log);
   for (const auto& [client, late] : cp_.on_tick(now)) reply(client, late);
   for (auto& [client, request] : cp_.take_released())
-    take(cp_.run(client, std::move(request), now), now);
+    take(cp_.resume(client, std::move(request), now), now);
   transactions_.on_tick(moment(now));
   WatchDeskActions ended;
   watchers_.on_tick(now, &ended);

@@ -113,6 +113,17 @@ LinearizableKeys::Next LinearizableKeys::run(PeerId client, RegisterRequest requ
                      : join_rounds(client, std::move(request), *keyspace, now);
 }
 
+/// The command that makes a keyspace read-only does not wait for held puts.
+LinearizableKeys::Next LinearizableKeys::resume(PeerId client, RegisterRequest request,
+                                                Instant now) {
+  const Keyspace* keyspace = shared_.watch.map()->keyspace(request.keyspace_id);
+  if (keyspace == nullptr || !keyspace->is_read_only || !request.change || request.is_step())
+    return run(client, std::move(request), now);
+  return Replies{
+      {client, refusal_of(request, request.in_doubt ? Answer::unknown : Answer::denied,
+                          read_only_text(keyspace->name), {shared_.watch.view().epoch()})}};
+}
+
 LinearizableKeys::Next LinearizableKeys::refuse_outdated(PeerId client,
                                                          const RegisterRequest& request) const {
   return Replies{

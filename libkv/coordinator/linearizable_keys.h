@@ -107,8 +107,9 @@ class LinearizableKeys {
   std::optional<Reply> on_reply(ClientReply reply) { return handover_.on_reply(std::move(reply)); }
   /// Returns the replies for handed-on requests that have timed out.
   Replies on_tick(Instant now) { return handover_.on_tick(now); }
-  /// Returns the requests that have waited for a change of their key's leader. Pass each to run().
+  /// Returns the requests that have waited for a change of their key's leader. Pass to resume().
   RegisterHandover::Held take_released() { return handover_.take_released(); }
+  Next resume(PeerId client, RegisterRequest request, Instant now);
   Instant next_wake() const { return handover_.next_wake(); }
 
   /// The number of requests that wait in rounds, here or at another coordinator.

@@ -25,6 +25,7 @@ room_sources += files(
   'put/put_messages.cc',
   'put/put_search.cc',
   'put/put_spread.cc',
+  'reach_check.cc',
   'read/get_group.cc',
   'read/get_machine.cc',
   'read/get_messages.cc',

@@ -12,6 +12,8 @@ constexpr Duration kContendedFor = 100ms;
 /// One that does not answer may be dead: then the client is to try again soon.
 constexpr Duration kPatience = 1s;
 constexpr Duration kLookAgainAfter = 50ms;
+constexpr const char* kLeaderIsSilent =
+    "another coordinator has this key's rounds, and does not answer";
 
 }  // namespace
 
@@ -93,6 +95,19 @@ void RegisterHandover::end_request(HandedKeys::iterator key) {
     released_.push_back(key->first);
 }
 
+void RegisterHandover::refuse_late_held(Instant now, std::vector<Told>* late) {
+  for (auto& [name, key] : handed_keys_) {
+    held_count_ -= std::erase_if(key.held, [&](const auto& each) {
+      const auto& [client, request] = each;
+      if (now + kLookAgainAfter < request.deadline) return false;
+      late->emplace_back(
+          client, refusal_of(request, request.in_doubt ? Answer::unknown : Answer::unavailable,
+                             kLeaderIsSilent, {watch_.view().epoch()}));
+      return true;
+    });
+  }
+}
+
 RegisterHandover::Held RegisterHandover::take_released() {
   Held released;
   for (const std::string& name : std::exchange(released_, {})) {
@@ -148,7 +163,7 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
     const auto fill = [&](auto done, Answer answer) {
       done.id = waiting.id;
       done.answer = answer;
-      done.detail = "another coordinator has this key's rounds, and does not answer";
+      done.detail = kLeaderIsSilent;
       done.epoch = watch_.view().epoch();
       return ClientReply(std::move(done));
     };
@@ -158,6 +173,7 @@ std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
     end_request(waiting.key);
     it = waiting_.erase(it);
   }
+  if (held_count_ > 0) refuse_late_held(now, &late);
   // A member's silence is measured only while its kv-node owes an answer.
   for (const MemberNumber leader : leaders) {
     outbox_.add(watch_.node(leader), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});

@@ -72,6 +72,7 @@ class RegisterHandover {
     HandedKeys::iterator key;
   };
   void end_request(HandedKeys::iterator key);
+  void refuse_late_held(Instant now, std::vector<Told>* late);
   bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
 

@@ -85,6 +85,7 @@ GossipService::GossipService(Environment& environment, Transport& transport,
   }
   board_.assume_of_node(capabilities_.own());
   detector_.announce(board_.capabilities());
+  note_first_map();
   tell_if_given_up(*contents.map);
   tell_differences(*contents.map);
   peers_.set_map(*contents.map);
@@ -202,7 +203,44 @@ void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
   const uint64_t foreign = counters_.wrong_cluster;
   dispatch(from, frame, now, identity_, directory_.cluster(), environment_.log, &counters_,
            receiver);
-  if (counters_.wrong_cluster != foreign) tell_own_cluster(from, frame);
+  if (counters_.wrong_cluster == foreign) return;
+  tell_own_cluster(from, frame);
+  const MemberNumber sender = FrameParser(frame).head().from;
+  if (sender == 0 || sender == self_.number || now < next_description_) return;
+  next_description_ = now + 1s;
+  describe_cluster_to(from, false);
+}
+
+/// Often only one of two clusters has the other's addresses. This lets both report the conflict.
+/// The frame names no cluster, or it would be refused.
+void GossipService::describe_cluster_to(PeerId stranger, bool is_reply) {
+  if (!spread_.held()) return;
+  Report summary = Report::object().set("cluster", directory_.cluster().to_hex());
+  summary.set("endpoint", self_.endpoint(DaemonKind::coordinator));
+  summary.set("members", spread_.held()->members.size()).set("age_seconds", cluster_age_seconds());
+  if (is_reply) summary.set("is_reply", true);
+  FrameBuilder builder;
+  builder.add(msg::Ask{0, 1s, "other-cluster", std::move(summary)});
+  transport_.send(stranger, builder.take({}));
+}
+
+void GossipService::on_other_cluster(PeerId from, const Report& summary, Instant now) {
+  constexpr Duration kReportedFor = 5s;
+  const Report* cluster = summary.find("cluster");
+  if (cluster == nullptr || *cluster == Report(directory_.cluster().to_hex())) return;
+  other_cluster_ = summary;
+  other_cluster_until_ = now + kReportedFor;
+  if (summary.find("is_reply") == nullptr) describe_cluster_to(from, true);
+}
+
+void GossipService::note_first_map() {
+  if (first_map_at_) return;
+  if (const auto rows = store_.history(); rows && !rows->empty()) first_map_at_ = rows->front().at;
+}
+
+uint64_t GossipService::cluster_age_seconds() const {
+  const WallTime wall = environment_.clock.wall();
+  return static_cast<uint64_t>((wall - std::min(wall, first_map_at_.value_or(wall))) / 1s);
 }
 
 void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId asker, Instant now,
@@ -517,10 +555,10 @@ void GossipService::tell_if_given_up(const ClusterMap& map) {
   const MemberInfo* mapped = map.member(self_.number);
   const bool is_given_up = mapped == nullptr || mapped->state == MemberState::dead;
   if (!is_given_up || std::exchange(told_given_up_, true)) return;
-  environment_.log.warning(
-      "no_member_any_more",
-      {{"next",
-        "stop its daemons; to join again it needs an empty data directory and a new number"}});
+  environment_.log.warning("no_member_any_more",
+                           {{"next",
+                             "stop its daemons; to join again it needs a new number and an empty "
+                             "data directory; keep the old one"}});
 }
 
 /// Warns about settings that were changed in kv.toml alone, as they have no effect.
@@ -543,6 +581,7 @@ void GossipService::adopt(const MapPointer& map, Instant now, GossipActions& mor
     environment_.log.error("cluster_not_bound", {{"reason", bound.error().what}});
   }
   environment_.log.info("map_adopted", {{"epoch", map->epoch}, {"reason", map->reason}});
+  note_first_map();
   tell_if_given_up(*map);
   tell_differences(*map);
   peers_.set_map(*map);
@@ -625,7 +664,7 @@ void GossipService::take_own(const GossipMessage& message, Instant now, GossipAc
 /// Restores what an older program has left out of a proposal, and refuses one that a member would
 /// misread (ring/proposal_check.h).
 void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& actions) {
-  constexpr Duration kLongestWait = 1500ms;
+  constexpr Duration kLongestWait = 1500ms, kNodeStartWait = 30s;
   constexpr size_t kWaitingMax = 16;
   msg::Propose& asked = proposal.propose;
   const auto refuse = [&](Answer answer, std::string why) {
@@ -639,10 +678,12 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
     return refuse(Answer::no_map, identity_.why_displaced(now));
   // A newer map, or the version of a member that has just started, comes within a few heartbeats.
   const Duration waited = now - proposal.came;
-  const bool may_wait = waiting_proposals_.size() < kWaitingMax &&
-                        waited < std::min(kLongestWait, asked.time_left / 2);
+  const auto may_wait = [&](Duration longest) {
+    return waiting_proposals_.size() < kWaitingMax &&
+           waited < std::min(longest, asked.time_left / 2);
+  };
   if (asked.map->epoch > held->epoch + 1) {
-    if (may_wait) return waiting_proposals_.push_back(std::move(proposal));
+    if (may_wait(kLongestWait)) return waiting_proposals_.push_back(std::move(proposal));
     return refuse(Answer::unavailable, "epoch " + std::to_string(held->epoch) + " is the one held");
   }
   // The proposer reports whether it was decided, or another one.
@@ -663,18 +704,46 @@ void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& ac
   }
   if (const Status allowed = check_keyspace_guards(*held, *asked.map); !allowed)
     return refuse(Answer::invalid, allowed.error().what);
+  const auto revoke_keys = [&](bool remembers) {
+    if (asked.map->clients != held->clients || asked.map->revoked_keys != held->revoked_keys)
+      asked.map =
+          std::make_shared<const ClusterMap>(with_revoked_keys(*held, *asked.map, remembers));
+  };
+  revoke_keys(true);
   auto objection = capabilities_.objection(*held, *asked.map);
-  if (objection && (objection->is_known || !may_wait)) {
-    // Beside a member of 0.4.0, a keyspace gets the transactions of that version.
-    keep_transaction_sizes();
+  if (objection) {
+    // A member that was upgraded counts as old until its kv-node has opened its data. A key that is
+    // being revoked must not stay valid for so long.
+    const bool is_starting =
+        runs_without_node(objection->member) && asked.map->clients == held->clients;
+    const Duration longest = is_starting ? kNodeStartWait : kLongestWait;
+    if (note_objection(now) < longest && may_wait(longest))
+      return waiting_proposals_.push_back(std::move(proposal));
+    // Beside an older member, a change is made in the way of its version.
+    revoke_keys(false);
+    if (capabilities_.objection(*held, *asked.map)) keep_transaction_sizes();
     objection = capabilities_.objection(*held, *asked.map);
   }
-  if (!objection) {
-    asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
-    return propose(asked, proposal.asker, now, actions);
-  }
-  if (objection->is_known || !may_wait) return refuse(Answer::invalid, objection->text);
-  waiting_proposals_.push_back(std::move(proposal));
+  if (objection) return refuse(Answer::invalid, objection->text);
+  asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
+  propose(asked, proposal.asker, now, actions);
+}
+
+/// Returns how long proposals have been meeting an old member while nobody started or stopped. One
+/// that is made again after a conflict must not wait from the beginning, or it might never pass.
+Duration GossipService::note_objection(Instant now) {
+  if (now - objections_.latest > 500ms ||
+      objections_.liveness_version != detector_.liveness_version())
+    objections_ = {detector_.liveness_version(), now};
+  objections_.latest = now;
+  return now - objections_.first;
+}
+
+bool GossipService::runs_without_node(MemberNumber member) const {
+  const auto liveness = detector_.liveness();
+  const auto seen = liveness.find(member);
+  return seen != liveness.end() && seen->second.liveness == Liveness::alive &&
+         !seen->second.is_up(DaemonKind::node);
 }
 
 // A voter leads it (even one that may not vote itself), and so does whoever is asked for the first
@@ -738,6 +807,7 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   };
   if (const Report* wanted = ask.verb == "founder" ? ask.arguments.find("partitions") : nullptr)
     founders_partitions_ = wanted->as_unsigned().value_or(0);
+  if (ask.verb == "other-cluster") return on_other_cluster(from, ask.arguments, now);
   const Verb* verb = find_verb(kVerbs, ask.verb);
   if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-gossip", ask));
   Result<Report> report = verb->handler(*this, now);
@@ -757,6 +827,8 @@ Report GossipService::status(Instant now) const {
   if (store_failed_)
     report.set("store_error", store_error_).set("store_is_retried", store_error_is_passing_);
   report.set("cluster", directory_.cluster().to_hex());
+  report.set("cluster_age_seconds", cluster_age_seconds());
+  if (now < other_cluster_until_) report.set("other_cluster", other_cluster_);
   report.set("ill_health", detector_.ill_health());
   report_links(&report);
   if (settings_.resident_bytes != nullptr) report.set("resident_bytes", settings_.resident_bytes());

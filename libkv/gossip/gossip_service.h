@@ -104,9 +104,15 @@ class GossipService final : public LoopHandler {
   void on_known_members(const Report& members);
   void confirm_addresses(Instant now, GossipActions& actions);
   void tell_own_cluster(PeerId from, const Frame& frame);
+  void describe_cluster_to(PeerId stranger, bool is_reply);
+  void on_other_cluster(PeerId from, const Report& summary, Instant now);
+  void note_first_map();
+  uint64_t cluster_age_seconds() const;
   Addressee peer_of(const Send& send);
   void take_own(const GossipMessage& message, Instant now, GossipActions& more);
   void vet(WaitingProposal proposal, Instant now, GossipActions& actions);
+  Duration note_objection(Instant now);
+  bool runs_without_node(MemberNumber member) const;
   void propose(const msg::Propose& propose, AskerId asker, Instant now, GossipActions& actions);
   WatchBoard::News news(Instant now) const;
   void tell_news(Instant now);
@@ -143,6 +149,9 @@ class GossipService final : public LoopHandler {
   Instant next_members_question_{};
   size_t members_questions_ = 0;
   uint64_t founders_partitions_ = 0;  ///< As its own `kv-init --founder` has announced them.
+  std::optional<WallTime> first_map_at_;
+  Report other_cluster_;  ///< The summary of another cluster that this one has met.
+  Instant other_cluster_until_{}, next_description_{};
 
   FailureDetector detector_;
   LinkCheck links_;
@@ -155,6 +164,10 @@ class GossipService final : public LoopHandler {
   StartCheck own_start_;
   CapabilityTable capabilities_;
   std::vector<WaitingProposal> waiting_proposals_;
+  struct {
+    uint64_t liveness_version = 0;
+    Instant first{}, latest{};
+  } objections_;
   ClockAgreement clocks_;
   WatchBoard board_;
   Instant ticked_at_{};

@@ -219,7 +219,8 @@ Status GossipStore::stage(const DecidedRow& row, WallTime wall, MetaTransaction*
   transaction->put(kTable, "map", encode_map(*row.map));
   transaction->put(kHistory, padded(row.map->epoch, 20), writer.take());
   KV_ASSIGN(const auto rows, meta_.rows(kHistory));
-  for (size_t i = 0; i + kHistoryMax <= rows.size(); ++i) {
+  // The first row stays, because it tells the cluster's age.
+  for (size_t i = 1; i + kHistoryMax <= rows.size() + 1; ++i) {
     transaction->remove(kHistory, rows[i].key);
   }
   std::set<MemberNumber> members;

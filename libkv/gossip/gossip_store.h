@@ -7,7 +7,7 @@
 //              acceptor       [epoch, promised counter, member, accepted counter, member, map|nil]
 //              capabilities   [member, bits, …]
 //              known_members  [member, …] of all maps that this store has had or heard of
-//   history    epoch, 20 digits   [microseconds since 1970 here, reason]; the last kHistoryMax
+//   history    epoch, 20 digits   [microseconds since 1970 here, reason]; at most kHistoryMax
 //   starts     member, 5 digits   [incarnation, start number, [retired incarnation, …],
 //                             run, knew, behind]
 //
@@ -54,7 +54,7 @@ class GossipStore {
   Result<Contents> open(uint64_t start_name);
   /// Durable when it returns.
   Status commit(const Persist& persist, WallTime wall);
-  /// The last epochs, the oldest first.
+  /// Returns the first epoch that this store has had, and the latest ones.
   Result<std::vector<MapHistoryRow>> history();
   /// Returns the members of all maps that this store has had, including those that have left.
   Result<std::set<MemberNumber>> known_members();

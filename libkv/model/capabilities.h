@@ -30,15 +30,18 @@ inline constexpr Capabilities kKnowsSizeLimits = 1U << 7;
 inline constexpr Capabilities kKnowsCpPurges = 1U << 8;
 /// Since 0.5.0: large transactions (Keyspace::has_large_transactions), and the map's format 4.
 inline constexpr Capabilities kKnowsLargeTransactions = 1U << 9;
+/// Since 0.6.0: the map remembers revoked keys.
+inline constexpr Capabilities kKnowsRevokedKeys = 1U << 10;
 
 /// A program without one of these bits reads a map that uses it, but drops fields of that map.
-inline constexpr Capabilities kBitsOfSkippedFields = kRaisesInSteps | kKnowsKeyspaceGuards |
-                                                     kKnowsTransactions | kKnowsSizeLimits |
-                                                     kKnowsCpPurges | kKnowsLargeTransactions;
+inline constexpr Capabilities kBitsOfSkippedFields =
+    kRaisesInSteps | kKnowsKeyspaceGuards | kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges |
+    kKnowsLargeTransactions | kKnowsRevokedKeys;
 
 inline constexpr Capabilities kOwnCapabilities =
     kKnowsMapChanges | kRaisesInSteps | kJudgesStores | kKnowsKeyGroups | kKnowsKeyspaceGuards |
-    kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges | kKnowsLargeTransactions;
+    kKnowsTransactions | kKnowsSizeLimits | kKnowsCpPurges | kKnowsLargeTransactions |
+    kKnowsRevokedKeys;
 
 /// Returns the bits of a daemon from its answer to Hello. Version 0.2.0 announces none, and is
 /// recognised by its `software` string.

@@ -1,34 +1,12 @@
 #include "libkv/net/listen_plan.h"
 
 #include <algorithm>
-#include <cerrno>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
-#include "libkv/base/descriptor.h"
+#include "libkv/zmtp/host_lookup.h"
 
 namespace kv {
 
 namespace {
-
-template <typename Address>
-bool can_bind(int family, const Address& address) {
-  const Descriptor probe(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!probe.valid()) return errno != EAFNOSUPPORT;
-  return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
-         (errno != EADDRNOTAVAIL && errno != EINVAL);
-}
-
-bool is_own_address(const std::string& address) {
-  sockaddr_in6 v6{};
-  v6.sin6_family = AF_INET6;
-  if (::inet_pton(AF_INET6, address.c_str(), &v6.sin6_addr) == 1) return can_bind(AF_INET6, v6);
-  sockaddr_in v4{};
-  v4.sin_family = AF_INET;
-  return ::inet_pton(AF_INET, address.c_str(), &v4.sin_addr) == 1 && can_bind(AF_INET, v4);
-}
 
 bool is_loopback_address(const std::string& address) {
   return is_loopback({ParsedEndpoint::Scheme::tcp, "", address, 1});

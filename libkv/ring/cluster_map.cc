@@ -60,6 +60,16 @@ const char* to_string(ClientRole role) {
   return role == ClientRole::read ? "read" : role == ClientRole::write ? "write" : "admin";
 }
 
+uint64_t key_fingerprint(const std::string& key) {
+  uint64_t fingerprint = 0;
+  for (const char byte : key) fingerprint = fingerprint << 8 | static_cast<unsigned char>(byte);
+  return fingerprint;
+}
+
+bool ClusterMap::has_revoked(const std::string& key) const {
+  return std::ranges::count(revoked_keys, key_fingerprint(key)) > 0;
+}
+
 const ClientAccess* ClusterMap::client(const std::string& key) const {
   const auto found = std::find_if(clients.begin(), clients.end(),
                                   [&key](const ClientAccess& client) { return client.key == key; });

@@ -124,6 +124,9 @@ struct ClientAccess {
   friend bool operator==(const ClientAccess&, const ClientAccess&) = default;
 };
 
+/// Returns the last eight bytes of a public key as a big-endian number. On disk and on the wire.
+uint64_t key_fingerprint(const std::string& key);
+
 /// The reason of a map whose addresses kv-recover has changed without a vote. It keeps the epoch of
 /// the map that it was made from, so it can never replace a later one. The members propose it as
 /// the next epoch once they run.
@@ -144,6 +147,9 @@ struct ClusterMap {
   std::vector<KeyspaceId> dropped;
   /// No partition begins to move, and those that move are not filled: an admin wants it so.
   bool moves_paused = false;
+  /// The fingerprints of the latest client keys that were removed, the oldest first.
+  std::vector<uint64_t> revoked_keys = {};
+  static constexpr size_t kRevokedKeysMax = 1024;
 
   uint32_t partitions() const { return 1u << partition_bits; }
   const MemberInfo* member(MemberNumber number) const;       ///< Null if there is none.
@@ -151,6 +157,7 @@ struct ClusterMap {
   const ClientAccess* client(const std::string& key) const;  ///< Null if there is none.
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
+  bool has_revoked(const std::string& key) const;
   bool has_large_transactions() const {
     return std::ranges::any_of(keyspaces, &Keyspace::has_large_transactions);
   }

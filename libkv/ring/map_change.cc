@@ -37,6 +37,14 @@ ClusterMap successor_of(const ClusterMap& map, std::string reason) {
   return next;
 }
 
+/// Returns a text such as `write only in carts sessions`, for the reason of a map.
+std::string rights_of(const ClientAccess& client) {
+  std::string text =
+      std::string(to_string(client.role)) + (client.keyspaces.empty() ? "" : " only in");
+  for (const std::string& keyspace : client.keyspaces) text += " " + keyspace;
+  return text.substr(0, limits::reason_bytes_max / 2);
+}
+
 /// Takes the endpoints away from a dead member that has one of them, and refuses them otherwise.
 Status claim_endpoints(const MemberInfo& info, ClusterMap* map) {
   for (MemberInfo& member : map->members) {
@@ -454,7 +462,9 @@ ClusterMap with_moves_paused(const ClusterMap& map, bool paused) {
 }
 
 Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client) {
-  ClusterMap next = successor_of(map, "client " + client.name + " may " + to_string(client.role));
+  ClusterMap next =
+      successor_of(map, "client " + client.name + " may " + rights_of(client) +
+                            (map.has_revoked(client.key) ? ", with a key that was revoked" : ""));
   for (const std::string& keyspace : client.keyspaces)
     if (map.keyspace(keyspace) == nullptr) return refusal("there is no keyspace " + keyspace);
   for (const ClientAccess& other : map.clients)
@@ -463,6 +473,25 @@ Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client
     return refusal(
         "an admin cannot be limited to keyspaces, because an admin can change the access list");
   next.clients.push_back(client);
+  KV_TRY(check(next));
+  return next;
+}
+
+Result<ClusterMap> with_altered_client(const ClusterMap& map, const std::string& name,
+                                       std::optional<ClientRole> role,
+                                       const std::optional<std::vector<std::string>>& keyspaces) {
+  ClusterMap next = successor_of(map, "client " + name + " altered: it may ");
+  const auto client = std::ranges::find(next.clients, name, &ClientAccess::name);
+  if (client == next.clients.end()) return refusal("there is no client " + name);
+  client->role = role.value_or(client->role);
+  if (keyspaces) client->keyspaces = *keyspaces;
+  if (client->role == ClientRole::admin && !client->keyspaces.empty())
+    return refusal(
+        "an admin cannot be limited to keyspaces: use another --role, or --all-keyspaces");
+  for (const std::string& keyspace : client->keyspaces)
+    if (keyspaces && map.keyspace(keyspace) == nullptr)
+      return refusal("there is no keyspace " + keyspace);
+  next.reason += rights_of(*client);
   KV_TRY(check(next));
   return next;
 }

@@ -98,6 +98,10 @@ ClusterMap with_moves_paused(const ClusterMap& map, bool paused);
 /// Errors: invalid (its name is taken, or none; there is no such keyspace; an admin with
 /// keyspaces).
 Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client);
+/// Changes what is given. Errors: invalid (as above; there is no such client).
+Result<ClusterMap> with_altered_client(const ClusterMap& map, const std::string& name,
+                                       std::optional<ClientRole> role,
+                                       const std::optional<std::vector<std::string>>& keyspaces);
 /// Errors: invalid (there is none of that name).
 Result<ClusterMap> without_client(const ClusterMap& map, const std::string& name);
 

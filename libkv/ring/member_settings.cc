@@ -27,4 +27,16 @@ std::vector<std::string> differences(const MemberInfo& own, const MemberInfo& ma
   return found;
 }
 
+std::string changed_labels(const std::vector<std::string>& differences) {
+  std::string labels;
+  for (const std::string& text : differences) {
+    const std::string name = text.substr(0, text.find(' '));
+    if (name != "dc" && name != "rack" && name != "host") continue;
+    const size_t value = text.find('"') + 1;
+    labels.append(labels.empty() ? "" : " ").append(name).append("=");
+    labels.append(text, value, text.find('"', value) - value);
+  }
+  return labels;
+}
+
 }  // namespace kv

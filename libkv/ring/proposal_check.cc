@@ -1,6 +1,7 @@
 #include "libkv/ring/proposal_check.h"
 
 #include <algorithm>
+#include <set>
 
 #include "libkv/ring/raise_copies.h"
 
@@ -164,6 +165,24 @@ ClusterMap with_held_transaction_sizes(const ClusterMap& held, ClusterMap propos
   return proposed;
 }
 
+ClusterMap with_revoked_keys(const ClusterMap& held, ClusterMap proposed, bool remembers) {
+  std::vector<uint64_t> candidates = held.revoked_keys;
+  if (remembers) {
+    candidates.insert(candidates.end(), proposed.revoked_keys.begin(), proposed.revoked_keys.end());
+    for (const ClientAccess& client : held.clients)
+      candidates.push_back(key_fingerprint(client.key));
+  }
+  std::set<uint64_t> seen;
+  for (const ClientAccess& client : proposed.clients) seen.insert(key_fingerprint(client.key));
+  std::vector<uint64_t>& revoked = proposed.revoked_keys;
+  revoked.clear();
+  for (const uint64_t fingerprint : candidates)
+    if (seen.insert(fingerprint).second) revoked.push_back(fingerprint);
+  if (revoked.size() > ClusterMap::kRevokedKeysMax)
+    revoked.erase(revoked.begin(), revoked.end() - ClusterMap::kRevokedKeysMax);
+  return proposed;
+}
+
 Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next) {
   for (const Keyspace& keyspace : held.keyspaces) {
     // An emptied keyspace keeps its name, and gets a new id.
@@ -212,6 +231,9 @@ std::vector<Requirement> requirements_of(const ClusterMap& held, const ClusterMa
     found.push_back({kKnowsMapChanges, "dropping or emptying a keyspace"});
   if (next.clients.size() > held.clients.size())
     found.push_back({kKnowsMapChanges, "a client key"});
+  if (!next.revoked_keys.empty() &&
+      std::ranges::count(held.revoked_keys, next.revoked_keys.back()) == 0)
+    found.push_back({kKnowsRevokedKeys, "a revoked key"});
   if (next.moves_paused && !held.moves_paused) found.push_back({kKnowsMapChanges, "pausing moves"});
   if (changes_shares(held, next)) found.push_back({kKnowsMapChanges, "a change of members"});
   return found;
@@ -225,6 +247,7 @@ Capabilities capabilities_in_use(const ClusterMap& map) {
   // Every new member takes part in moves.
   return kKnowsMapChanges | (rises ? kRaisesInSteps : 0) | (has_limit ? kKnowsSizeLimits : 0) |
          (has_ap_floor(map) ? kKnowsCpPurges : 0) | (map.has_key_groups() ? kKnowsKeyGroups : 0) |
+         (map.revoked_keys.empty() ? 0 : kKnowsRevokedKeys) |
          (map.may_have_intents() ? kKnowsTransactions : 0) |
          (map.has_large_transactions() ? kKnowsLargeTransactions : 0) |
          (std::ranges::any_of(map.keyspaces, &Keyspace::has_guard) ? kKnowsKeyspaceGuards : 0);

@@ -26,6 +26,11 @@ ClusterMap with_skipped_limits(const ClusterMap& held, ClusterMap proposed);
 /// Returns the proposal with large transactions in just those keyspaces that have them in `held`.
 ClusterMap with_held_transaction_sizes(const ClusterMap& held, ClusterMap proposed);
 
+/// Returns the proposal with the revoked keys of `held`, less those that it readmits. If
+/// `remembers`, the keys that it lists or removes are added. So a command of any version keeps the
+/// list up to date.
+ClusterMap with_revoked_keys(const ClusterMap& held, ClusterMap proposed, bool remembers);
+
 /// Errors: invalid (`next` drops or empties a protected keyspace, or empties a read-only one).
 Status check_keyspace_guards(const ClusterMap& held, const ClusterMap& next);
 

@@ -46,10 +46,15 @@ Status DataDirectory::read_identity(DaemonKind daemon, MemberNumber member, uint
   if (identity.daemon != to_string(daemon))
     return fail(ErrorKind::wrong_cluster, path_ + ": the directory of a " + identity.daemon +
                                               ", not of a " + to_string(daemon));
-  if (identity.member != std::to_string(member))
+  if (identity.member == std::to_string(member)) return {};
+  if (!cluster_.is_none())
     return fail(ErrorKind::wrong_cluster, path_ + ": the directory of member " + identity.member +
-                                              ", not of member " + std::to_string(member));
-  return {};
+                                              ", not of member " + std::to_string(member) +
+                                              ": correct the number, or use another directory");
+  // It has never been in a cluster, so a mistyped number can still be corrected.
+  MetaTransaction renumbered;
+  renumbered.put(kIdentityTable, "member", std::to_string(member));
+  return meta_->commit(renumbered);
 }
 
 Status DataDirectory::renew_store_id(uint64_t store_id, MetaTransaction also) {

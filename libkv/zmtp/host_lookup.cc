@@ -9,9 +9,13 @@
 #include <string_view>
 #include <utility>
 
+#include <arpa/inet.h>
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <poll.h>
 #include <pthread.h>
 #include <spawn.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -98,7 +102,34 @@ void reap(pid_t child) {
   uninterrupted([child] { return ::waitpid(child, nullptr, 0); });
 }
 
+template <typename Address>
+bool can_bind(int family, const Address& address) {
+  const Descriptor probe(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!probe.valid()) return errno != EAFNOSUPPORT;
+  return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
+         (errno != EADDRNOTAVAIL && errno != EINVAL);
+}
+
 }  // namespace
+
+bool is_own_address(const std::string& address) {
+  sockaddr_in6 v6{};
+  v6.sin6_family = AF_INET6;
+  if (::inet_pton(AF_INET6, address.c_str(), &v6.sin6_addr) == 1) return can_bind(AF_INET6, v6);
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  return ::inet_pton(AF_INET, address.c_str(), &v4.sin_addr) == 1 && can_bind(AF_INET, v4);
+}
+
+std::vector<std::string> HostLookup::wait(std::chrono::nanoseconds time) {
+  const Steady::time_point deadline = Steady::now() + time;
+  while (true) {
+    if (auto found = addresses()) return std::move(*found);
+    if (Steady::now() >= deadline) return {};
+    pollfd output{fd(), POLLIN, 0};
+    ::poll(&output, 1, 20);
+  }
+}
 
 std::shared_ptr<HostLookup> HostLookup::of(const std::string& host) {
   const std::lock_guard lock(lookups_mutex);

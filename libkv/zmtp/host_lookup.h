@@ -23,6 +23,9 @@
 
 namespace kv {
 
+/// Returns true if an interface of this host has the IP address.
+bool is_own_address(const std::string& address);
+
 class HostLookup {
  public:
   /// Returns the lookup of `host` that is running or has just ended, or else begins one.
@@ -39,6 +42,8 @@ class HostLookup {
   /// Returns nothing while the lookup runs, and an empty list if the name is not known. The order
   /// is random within each address family.
   std::optional<std::vector<std::string>> addresses();
+  /// Waits for the addresses. The list is also empty if the lookup takes longer than `time`.
+  std::vector<std::string> wait(std::chrono::nanoseconds time);
   /// Returns true if the list is empty because getent could not be run.
   bool lacks_getent() const { return lacks_getent_; }
   /// Puts an address that has answered first in the list.

@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <sodium.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "libkv/base/assert.h"
@@ -106,7 +107,17 @@ Status check_secret_file(const std::string& path) {
   const mode_t group = is_shared_by_root ? S_IWGRP : S_IRWXG;
   const mode_t others = is_credential(path) ? S_IRWXO : group | S_IRWXO;
   if ((found.st_mode & others) == 0) return {};
-  return fail(ErrorKind::denied, path + ": it holds a secret, and others may read it: chmod 600");
+  std::string cure = "chmod 600";
+  struct statvfs mount {};
+  if (::statvfs(path.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0) {
+    cure =
+        "mount it for this user with mode 0400, or for root and this user's group with mode 0440 "
+        "(defaultMode and fsGroup in Kubernetes; uid and mode in Docker Swarm; the host's file in "
+        "Compose)";
+  } else if (::geteuid() != 0 && found.st_uid != ::geteuid()) {
+    cure = "as root, chown " + std::to_string(::geteuid()) + " and chmod 600";
+  }
+  return fail(ErrorKind::denied, path + ": it holds a secret, and others may read it: " + cure);
 }
 
 Result<std::vector<KeyPair>> read_key_file(const std::string& path) {

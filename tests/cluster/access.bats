@@ -278,3 +278,38 @@ put_next() {
   assert_output --partial 'its key is lost: run kv-access remove unlucky'
   kv-access remove unlucky
 }
+
+@test "a revoked key stays out of a repeated set-up, until it is added on purpose" {
+  start_cluster 3 --encrypted --partitions 4
+  kv-access new-client shop >shop.toml
+  local add=(kv-access add shop --role write --public-key "$(kv-access public-key --config shop.toml)")
+  "${add[@]}" --if-absent
+  as shop kv-put order 17
+  assert_exit 0 kv-access remove shop
+  assert_exit 1 grep warning err
+  kv-keyspace create later
+  kv-cluster down
+  kv-cluster up 3 --encrypted --partitions 4
+  assert_exit 0 "${add[@]}" --if-absent
+  assert_message 'was revoked, and is not added'
+  assert_exit 7 as shop kv-get order
+
+  # A restore takes the list to another cluster.
+  kv-backup backups
+  kv-cluster down --purge
+  start_cluster 3 --encrypted --partitions 4
+  kv-restore --from backups
+  sed -i "s/^cluster_key.*/$(kv-access cluster-key)/; s|^endpoint.*|endpoint = \"$KV_ENDPOINT\"|" shop.toml
+
+  # The name has a new key by now.
+  kv-access add shop >new.toml
+  assert_exit 0 "${add[@]}" --if-absent
+  assert_exit 7 as shop kv-get order
+  kv-access remove shop
+  assert_exit 0 "${add[@]}"
+  assert_message 'had been revoked, and works again'
+  assert_equal "$(as shop kv-get order)" 17
+  assert_exit 0 "${add[@]}" --if-absent
+  assert_exit 1 grep warning err
+  kv-restore --dry-run --from backups | grep 'had revoked: run kv-access remove shop'
+}

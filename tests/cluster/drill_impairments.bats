@@ -58,6 +58,9 @@ block_log() {
   assert_named 1 'A member has too many connections'
   await 20 grep -q 'connection_limit_reached limit="50 connections, a third of' "$KV_CLUSTER_DIR/member-2/kv-coordinator.log"
   assert_exit 1 grep cluster_key_refused "$KV_CLUSTER_DIR"/member-*/*.log
+  kv-cluster stop 3
+  await 30 status_says 'next: kv-cluster start 3'
+  kv-cluster start 3
   by_hand() { kill "${helpers[@]}" 2>/dev/null || kv-wait --settled --timeout 1s || true; }
   follow_advice 'A member has too many connections'
   assert_nothing_is_lost

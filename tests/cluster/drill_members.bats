@@ -109,7 +109,7 @@ move_address() {
   assert_named 1 'a member 2 of another cluster sends to this one'
   assert_fails kv-put --endpoint "$(coordinator 2)" --keyspace cp --timeout 1s k001 old
   by_hand() { kv-cluster stop 2; }
-  follow_advice 'A process that must not run'
+  follow_advice 'Two clusters meet'
   assert_nothing_is_lost
 }
 

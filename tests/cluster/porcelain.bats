@@ -94,12 +94,12 @@ decoded_fields_exist() {
     case $field in
       *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key | *.connection_limit) source=service/identity.cc ;;
       coordinator.stalling.* | coordinator.avoided.*) source=coordinator/coordinator_service.cc ;;
-      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable) source=gossip/gossip_service.cc ;;
+      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster*) source=gossip/gossip_service.cc ;;
       node.copies_refilling.* | node.size_limits.*) source=node/node_service.cc ;;
       repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;
       node.oldest_intents.*) source=node/maintenance/intent_search.cc ;;
-      time_is_disputed | members.settings_differ) source=coordinator/admin_desk.cc ;;
+      not_reached_by | time_is_disputed | members.settings_differ) source=coordinator/admin_desk.cc ;;
       keyspaces.group_by) source=coordinator/keyspace_report.cc ;;
       *) fail "no daemon reports $field" || return ;;
     esac

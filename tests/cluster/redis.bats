@@ -490,3 +490,20 @@ shard_is_ready() {
   start_redis_cluster 1
   run_script redis/after_errors.py "$port" large_value
 }
+
+@test "kv-access alter applies to a gateway's open connections, and is logged" {
+  encrypted=1 use_redis 3
+  assert_equal "$(cli incr visits)" 1
+  kv-access alter "$database" --role read
+  cli incr visits | grep 'may not write'
+  assert_equal "$(cli get visits)" 1
+  kv-access alter "$database" --keyspace-only default
+  cli get visits | grep 'may not'
+  await 20 grep -q "admin_change .*client $database altered: it may read only in default" "$KV_CLUSTER_DIR"/member-*/kv-coordinator.log
+  assert_exit 2 kv-access alter "$database"
+  assert_exit 2 kv-access alter "$database" --role admin
+  assert_exit 2 kv-access alter "$database" --keyspace-only missing
+  assert_exit 2 kv-access alter nobody --role read
+  kv-access alter "$database" --role write --all-keyspaces
+  assert_equal "$(cli incr visits)" 2
+}

@@ -134,6 +134,7 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
   if (mentions(advice, "The network is split") || mentions(advice, "A link loses packets") ||
+      mentions(advice, "A member has too many connections") ||
       mentions(advice, "Members cannot reach each other")) {
     cluster_.network().mend_links();
   } else if (mentions(advice, "A member is slow")) {
@@ -141,7 +142,8 @@ AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice)
       member->set_disk_slowness(1);
       cluster_.network().throttle(member->number(), 0);
     }
-  } else if (mentions(advice, "A process that must not run")) {
+  } else if (mentions(advice, "A process that must not run") ||
+             mentions(advice, "Two clusters meet")) {
     cluster_.stop_copies();
     for (const auto& member : cluster_.members())
       if (!belongs(*member) && member.get() != spare_) member->switch_off();

@@ -9,6 +9,7 @@
 
 #include "libkv/command/admin/differences.h"
 #include "libkv/command/admin/map_proposal.h"
+#include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/text_table.h"
@@ -160,8 +161,10 @@ std::string settings_text(const std::string& name, const std::vector<Endpoint>& 
 ExitCode print_secret(const Messages& messages, const std::string& text) {
   constexpr mode_t kOthers = S_IRWXG | S_IRWXO;
   struct stat out {};
-  if (::fstat(1, &out) == 0 && S_ISREG(out.st_mode) && (out.st_mode & kOthers) != 0 &&
-      ::fchmod(1, out.st_mode & 0777 & ~kOthers) != 0)
+  if (::fstat(1, &out) != 0 || !S_ISREG(out.st_mode)) return print(messages, text);
+  // Root may let the daemons read a key through their group.
+  const bool is_shared = out.st_uid == 0 && out.st_gid != 0 && (out.st_mode & kOthers) == S_IRGRP;
+  if (!is_shared && (out.st_mode & kOthers) != 0 && ::fchmod(1, out.st_mode & 0777 & ~kOthers) != 0)
     messages.say("others may read the file that this goes to: chmod 600");
   return print(messages, text);
 }
@@ -198,11 +201,74 @@ Result<ExitCode> add_with_new_key(Session& session, const HeldMap& held, ClientA
   return printed;
 }
 
+/// A set-up script that runs again must not readmit a key that was revoked meanwhile.
+Result<ExitCode> add_with_given_key(Session& session, const HeldMap& held,
+                                    const ClientAccess& client, const AccessOptions& options,
+                                    const Messages& messages) {
+  bool is_revoked = false;
+  const auto added =
+      change_map(session, held, messages, [&](const ClusterMap& map) -> Result<ClusterMap> {
+        is_revoked = map.has_revoked(client.key);
+        if (!is_revoked || !options.if_absent) return with_client(map, client);
+        return fail(ErrorKind::invalid,
+                    "this key of client " + client.name +
+                        " was revoked, and is not added: make another with kv-access new-client");
+      });
+  if (is_revoked && options.if_absent) {
+    messages.say("warning: " + added.error().what);
+    return ExitCode::done;
+  }
+  KV_TRY(added);
+  if (is_revoked)
+    messages.say("warning: this key of client " + client.name +
+                 " had been revoked, and works again");
+  return ExitCode::done;
+}
+
+Result<ExitCode> alter_client(Session& session, const AccessOptions& options,
+                              const Messages& messages) {
+  std::optional<ClientRole> role;
+  if (options.role) {
+    KV_ASSIGN(role, role_of(*options.role));
+  }
+  std::optional<std::vector<std::string>> keyspaces;
+  if (options.all_keyspaces || !options.keyspaces.empty()) keyspaces = options.keyspaces;
+  if (!role && !keyspaces)
+    return fail(ErrorKind::invalid, "alter needs --role, --keyspace-only or --all-keyspaces");
+  KV_ASSIGN(const HeldMap held, held_map(session));
+  KV_TRY(change_map(session, held, messages, [&](const ClusterMap& map) {
+    return with_altered_client(map, options.words[1], role, keyspaces);
+  }));
+  return ExitCode::done;
+}
+
+/// The voters decide whether the key is remembered, so the agreed map is read back.
+Result<ExitCode> remove_client(Session& session, const std::string& name,
+                               const Messages& messages) {
+  KV_ASSIGN(const HeldMap held, held_map(session));
+  std::string key;
+  KV_ASSIGN(const MapChanged changed,
+            change_map(session, held, messages, [&](const ClusterMap& map) {
+              if (const ClientAccess* client = client_named(map, name)) key = client->key;
+              return without_client(map, name);
+            }));
+  const Result<ClusterMap> agreed =
+      ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
+          .front()
+          .and_then(map_in);
+  if (agreed && agreed->epoch >= changed.epoch && !agreed->has_revoked(key))
+    messages.say(
+        "warning: the key is revoked, but not remembered, because a member runs an older version "
+        "or has not reported its version: take it out of scripts that run kv-access add "
+        "--if-absent");
+  return ExitCode::done;
+}
+
 Result<ExitCode> add(Session& session, const AccessOptions& options, const Messages& messages) {
   ClientAccess client;
   client.name = options.words[1];
   client.keyspaces = options.keyspaces;
-  KV_ASSIGN(client.role, role_of(options.role));
+  KV_ASSIGN(client.role, role_of(options.role.value_or("read")));
   if (options.public_key) {
     const Result<std::string> key = parse_key(*options.public_key);
     if (!key) return fail(ErrorKind::invalid, "--public-key: " + key.error().what);
@@ -220,17 +286,15 @@ Result<ExitCode> add(Session& session, const AccessOptions& options, const Messa
     return fail(
         ErrorKind::invalid,
         "client " + owner->name + " has this key already: make another with kv-access new-client");
-  if (!options.if_absent || client_named(held.map, client.name) == nullptr) {
+  const bool is_revoked = options.public_key && held.map.has_revoked(client.key);
+  if (!options.if_absent || is_revoked || client_named(held.map, client.name) == nullptr) {
     if (appends && file_size > 0)
       return fail(ErrorKind::invalid,
                   "client " + client.name +
                       " is not in the cluster map, but the output file is not empty: "
                       "use another file, or move this one aside");
-    const auto change = [&client](const ClusterMap& map) { return with_client(map, client); };
     Result<ExitCode> added = options.public_key
-                                 ? change_map(session, held, messages, change).map([](const auto&) {
-                                     return ExitCode::done;
-                                   })
+                                 ? add_with_given_key(session, held, client, options, messages)
                                  : add_with_new_key(session, held, client, options, messages);
     if (added && expects_file && !appends)
       messages.say("a second run would empty this file, and could not print it again: use >>");
@@ -287,14 +351,14 @@ Result<ExitCode> print_public_key(const ClientFlags& flags, const Messages& mess
 Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
                      const Messages& messages) {
   const std::string action = options.words.empty() ? "list" : options.words[0];
-  const bool is_named = action == "add" || action == "remove" || action == "new-client";
+  const bool is_named =
+      action == "add" || action == "alter" || action == "remove" || action == "new-client";
   const bool is_known = is_named || action == "list" || action == "new-cluster-key" ||
                         action == "cluster-key" || action == "public-key";
   if (!is_known)
-    return fail(
-        ErrorKind::invalid,
-        "there is no action " + action +
-            ": use list, add, remove, new-client, public-key, cluster-key or new-cluster-key");
+    return fail(ErrorKind::invalid, "there is no action " + action +
+                                        ": use list, add, alter, remove, new-client, public-key, "
+                                        "cluster-key or new-cluster-key");
   if (options.words.size() > (is_named ? 2u : 1u) || (is_named && options.words.size() < 2))
     return fail(ErrorKind::invalid,
                 is_named ? action + " needs one NAME" : action + " takes no argument");
@@ -302,7 +366,11 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
     return fail(ErrorKind::invalid, "--dc applies only to add, and without --public-key");
   if ((options.public_key || options.if_absent) && action != "add")
     return fail(ErrorKind::invalid, "--public-key and --if-absent apply only to add");
-  if (action == "new-client" && (options.role != "read" || !options.keyspaces.empty()))
+  if (options.all_keyspaces && (action != "alter" || !options.keyspaces.empty()))
+    return fail(ErrorKind::invalid,
+                "--all-keyspaces applies only to alter, and without --keyspace-only");
+  if (action == "new-client" &&
+      (options.role.value_or("read") != "read" || !options.keyspaces.empty()))
     return fail(ErrorKind::invalid,
                 "a client's file has no role or keyspaces: give them to kv-access add");
   if (action == "new-cluster-key") return print_secret(messages, key_file_text(new_key_pair()));
@@ -310,17 +378,14 @@ Result<ExitCode> run(const AccessOptions& options, const ClientFlags& flags,
   if (action == "public-key") return print_public_key(flags, messages);
   KV_ASSIGN(Session session, Session::open(flags));
   if (action == "add") return add(session, options, messages);
+  if (action == "alter") return alter_client(session, options, messages);
+  if (action == "remove") return remove_client(session, options.words[1], messages);
   if (action == "cluster-key") {
     KV_TRY(need_cluster_key(session));
     return print(messages, cluster_key_line(session.client().keys()));
   }
   KV_ASSIGN(const HeldMap held, held_map(session));
-  if (action == "list")
-    return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
-  KV_TRY(change_map(session, held, messages, [&options](const ClusterMap& map) {
-    return without_client(map, options.words[1]);
-  }));
-  return ExitCode::done;
+  return print(messages, options.json ? json_line(report_of(held.map)) : text_of(held.map));
 }
 
 }  // namespace

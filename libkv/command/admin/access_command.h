@@ -13,10 +13,11 @@ namespace kv {
 
 struct AccessOptions {
   std::vector<std::string> words;  ///< The action, and a client's name if it needs one.
-  std::string role = "read";
+  std::optional<std::string> role;
   std::vector<std::string> keyspaces;     ///< Empty: all.
   std::optional<std::string> dc;          ///< The data centre whose coordinators come first.
   std::optional<std::string> public_key;  ///< Of a client whose file was made in advance.
+  bool all_keyspaces = false;
   bool if_absent = false;
   bool json = false;
 };

@@ -35,17 +35,17 @@ Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, M
                                         std::to_string(number));
   const bool is_of_none = answer.epoch == 0;
   if (of.is_none() ? !is_of_none : answer.cluster != of)
-    return fail(
-        ErrorKind::invalid,
-        "member " + std::to_string(answer.member.number) +
-            (is_of_none ? " belongs to no cluster"
-                        : " belongs to cluster " + answer.cluster.to_hex() +
-                              (of.is_none() ? " already" : "")) +
-            "; nothing was done" +
-            (is_of_none || !of.is_none()
-                 ? ""
-                 : " (a former member needs an empty data directory to join, and a dead one also "
-                   "needs a new number)"));
+    return fail(ErrorKind::invalid,
+                "member " + std::to_string(answer.member.number) +
+                    (is_of_none ? " belongs to no cluster"
+                                : " belongs to cluster " + answer.cluster.to_hex() +
+                                      (of.is_none() ? " already" : "")) +
+                    "; nothing was done" +
+                    (is_of_none || !of.is_none()
+                         ? ""
+                         : " (a former member needs an empty data directory to join, and a dead "
+                           "one also needs a new number; keep the old directory, which may have "
+                           "the only copy of that cluster's data)"));
   return answer;
 }
 
@@ -66,6 +66,17 @@ void try_key_at(const CurveKeys& keys, const Endpoint& endpoint, Clock& clock, K
 }
 
 }  // namespace
+
+Status push_map(const CurveKeys& keys, const Endpoint& endpoint, const MapPointer& map,
+                Clock& clock, Instant deadline) {
+  KV_ASSIGN(const auto link, ZmtpConnection::connect(endpoint, clock, deadline, {.curve = keys}));
+  FrameBuilder builder;
+  builder.add(msg::MapPush{map});
+  builder.add(kIntroduce);
+  KV_TRY(link->send(builder.take({}).view(), deadline));
+  KV_TRY(link->receive(deadline));
+  return {};
+}
 
 KeyCheck try_cluster_key(const CurveKeys& keys, const std::vector<Endpoint>& endpoints,
                          Clock& clock) {

@@ -62,6 +62,10 @@ Result<Answered> ask_gossip(const Client& client, const Endpoint& endpoint, cons
   return std::move(*receiver.answer);
 }
 
+/// Offers a map to a kv-gossip, and returns once that has looked at it.
+Status push_map(const CurveKeys& keys, const Endpoint& endpoint, const MapPointer& map,
+                Clock& clock, Instant deadline);
+
 /// The result of trying a cluster key at some daemons. A silent one counts neither way.
 struct KeyCheck {
   std::optional<Error> refusal;  ///< A daemon has refused the key several times in a row.

@@ -97,14 +97,16 @@ Status check_same_client(const ClientAccess& present, const ClientAccess& wanted
   list.compare("list of keyspaces", sorted_list(present.keyspaces, "all"),
                sorted_list(wanted.keyspaces, "all"));
   if (!wanted.key.empty()) list.compare("public key", key_text(present.key), key_text(wanted.key));
-  return list.check("client " + wanted.name, "remove it first, or choose another name");
+  return list.check("client " + wanted.name,
+                    "use kv-access alter, remove it first, or choose another name");
 }
 
 Status check_same_member(const MemberInfo& present, const WantedMember& wanted) {
   const std::string name = "member " + std::to_string(present.number);
   if (present.state == MemberState::dead)
-    return fail(ErrorKind::invalid,
-                name + " was declared dead: join with a new number and an empty directory");
+    return fail(ErrorKind::invalid, name +
+                                        " was declared dead: join with a new number and an empty "
+                                        "directory, and keep the old one");
   DifferenceList list;
   list.compare("endpoint", present.endpoint(DaemonKind::gossip), wanted.gossip);
   if (wanted.weight)

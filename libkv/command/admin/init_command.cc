@@ -12,10 +12,12 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/admin/map_wait.h"
+#include "libkv/command/admin/peer_search.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/protocol/first_map.h"
+#include "libkv/transport/endpoint.h"
 
 namespace kv {
 
@@ -47,6 +49,17 @@ Status check_partitions(uint64_t partitions) {
   if (std::has_single_bit(partitions) && partitions <= kPartitionsMax) return {};
   return fail(ErrorKind::invalid, "--partitions " + std::to_string(partitions) +
                                       ": not a power of 2 up to " + std::to_string(kPartitionsMax));
+}
+
+Status check_founder_options(const InitOptions& options) {
+  if (options.only_waits && !options.founder)
+    return fail(ErrorKind::invalid, "--no-create works only with --founder");
+  if (!options.peers) return {};
+  if (!options.founder) return fail(ErrorKind::invalid, "--peers works only with --founder");
+  KV_ASSIGN(const ParsedEndpoint peers, parse_endpoint(*options.peers));
+  if (has_host_name(peers)) return {};
+  return fail(ErrorKind::invalid,
+              "--peers takes a name with the addresses of all members, as in tcp://kv:7001");
 }
 
 /// `report` is the answer of another founder's kv-gossip. One that cannot reach itself has
@@ -92,8 +105,7 @@ class Init {
     if (has_tcp) {
       KV_ASSIGN(keys_, member_keys());
     }
-    if (options_.only_waits && !options_.founder)
-      return fail(ErrorKind::invalid, "--no-create works only with --founder");
+    KV_TRY(check_founder_options(options_));
     if (options_.founder) {
       // Its daemons may still run with a key that has been replaced in the file.
       const KeyCheck own = try_cluster_key(keys_, {members.at(founder())}, clock_);
@@ -137,6 +149,7 @@ class Init {
         messages.say("the cluster exists already");
         return FirstMap{*map, {}};
       }
+      if (options_.peers) KV_TRY(ask_peers(members));
       if (options_.only_waits)
         return fail(ErrorKind::unavailable, "no founder has heard of the cluster yet");
       announce_partitions(members);
@@ -171,10 +184,35 @@ class Init {
 
   MemberNumber founder() const { return static_cast<MemberNumber>(*options_.founder); }
 
+  /// Fails if a peer has a cluster. The founder's kv-gossip then gets its map, since that peer may
+  /// not know the founder's address yet.
+  Status ask_peers(const Members& members) {
+    peers_ = search_peers(keys_, *options_.peers, clock_);
+    if (peers_.with_cluster.empty()) return {};
+    listeners_.clear();
+    MapPointer newest;
+    for (const Endpoint& peer : peers_.with_cluster) {
+      const MapPointer map = find_cluster({{0, peer}}, Instant::max());
+      if (map && newest && map->cluster != newest->cluster)
+        return fail(ErrorKind::unavailable,
+                    "the peers belong to two clusters: run kv-status there");
+      if (map && (!newest || map->epoch > newest->epoch)) newest = map;
+    }
+    if (newest) {
+      KV_TRY(check_has_founder(*newest));
+      KV_TRY(push_map(keys_, members.at(founder()), newest, clock_, clock_.now() + kLookTime));
+    }
+    return peers_.check_no_cluster({});
+  }
+
   /// Fails until the same processes have been without a map for the whole time. A member with seeds
   /// takes the map of any cluster that has it and speaks to it.
   Status listen(const Members& members, const std::vector<msg::Introduced>& introduced,
                 const Messages& messages) {
+    if (Status none = options_.peers ? peers_.check_no_cluster(introduced) : Status(); !none) {
+      listeners_.clear();
+      return none;
+    }
     std::vector<uint64_t> processes(introduced.size());
     std::ranges::transform(introduced, processes.begin(), &msg::Introduced::process);
     if (processes != listeners_) {
@@ -219,7 +257,8 @@ class Init {
   }
 
   void report_waiting(const Members& members, const Error& why, const Messages& messages) {
-    if (options_.only_waits) return messages.say("waiting: " + why.what);
+    if (options_.only_waits || !peers_.with_cluster.empty())
+      return messages.say("waiting: " + why.what);
     const Status agree = check_founders_agree(members);
     if (!agree && agree.error().kind == ErrorKind::invalid) return messages.say(agree.error().what);
     messages.say("the cluster is created when all founders answer: " + why.what);
@@ -243,10 +282,9 @@ class Init {
 
   Status check_has_founder(const ClusterMap& map) const {
     if (map.member(founder()) == nullptr || map.is_dead(founder()))
-      return differs(
-          map,
-          "member " + std::to_string(founder()) +
-              " is not in it or was declared dead: join with a new number and an empty directory");
+      return differs(map, "member " + std::to_string(founder()) +
+                              " is not in it or was declared dead: join with a new number and an "
+                              "empty directory, and keep the old one");
     return options_.partitions ? check_has_partitions(map) : Status();
   }
 
@@ -327,6 +365,7 @@ class Init {
   CurveKeys keys_;
   SystemClock clock_;
   std::vector<uint64_t> listeners_;  // The founders' processes, as long as all answer.
+  PeerSearch peers_;
   Instant listen_until_{};
   Instant deadline_{};
 };

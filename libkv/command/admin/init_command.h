@@ -22,10 +22,10 @@ struct InitOptions {
   /// The member on whose behalf it runs. Any cluster that has this member is then no error, and a
   /// new one is created only after all members have been without a map for `listen_time`.
   std::optional<uint64_t> founder;
-  /// Surviving members try those that are down about once a second, and may first have to look up
-  /// their names again, which they do at least every ten seconds.
+  /// A surviving member may make contact in this time, unless its DNS cache is outdated.
   Duration listen_time = 15s;
-  bool only_waits = false;  ///< The founder never creates a cluster.
+  std::optional<std::string> peers;  ///< See peer_search.h.
+  bool only_waits = false;           ///< The founder never creates a cluster.
 };
 
 ExitCode run_init(const InitOptions& options, const Messages& messages);

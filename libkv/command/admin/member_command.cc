@@ -157,7 +157,17 @@ class MemberCommand {
     Result<ExitCode> code = change(wanted);
     if (!code && code.error().kind == ErrorKind::unavailable) KV_TRY(check_others_have_key(wanted));
     if (code || code.error().kind != ErrorKind::invalid) return code;
+    // That member may have joined a moment ago, so a retry can succeed.
+    if (code.error().what.find(" has not reported its version") != std::string::npos)
+      return fail(ErrorKind::unavailable, code.error().what);
     const Result<HeldMap> held = held_map(session_);
+    if (held && code.error().what.find(" belongs to cluster ") != std::string::npos &&
+        is_in_another_listed_cluster(wanted, held->map)) {
+      messages_.say("warning: member " + std::to_string(wanted.member) +
+                    " stays in its cluster, but " + held->endpoint +
+                    " belongs to another one: see " + recipe("Two clusters meet"));
+      return ExitCode::done;
+    }
     return held && held->map.member(wanted.member) != nullptr ? accept_present(wanted, held->map)
                                                               : code;
   }
@@ -174,6 +184,17 @@ class MemberCommand {
     std::erase(others, newcomer->member.endpoint(DaemonKind::coordinator));
     const KeyCheck keys = try_cluster_key(session_.client().keys(), others, clock);
     return keys.refusal && !keys.is_accepted ? fail(*keys.refusal) : Status();
+  }
+
+  /// Returns true if the member's own coordinator is among the endpoints, and has it in another
+  /// cluster. Such a member must be able to restart after its seed has founded a second cluster.
+  bool is_in_another_listed_cluster(const MemberChange& wanted, const ClusterMap& map) {
+    const auto own = ask_gossip<msg::Introduced>(
+        session_.client(), wanted.endpoint, msg::Introduce{1}, {}, session_.clock(),
+        session_.clock().now() + session_.settings().timeout);
+    return own && own->epoch != 0 && own->cluster != map.cluster &&
+           std::ranges::count(session_.settings().endpoints,
+                              own->member.endpoint(DaemonKind::coordinator)) > 0;
   }
 
   Result<ExitCode> accept_present(const MemberChange& wanted, const ClusterMap& map) {

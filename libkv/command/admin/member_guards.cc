@@ -130,10 +130,9 @@ Status check_never_was_member(Session& session, const ClusterMap& map, MemberNum
   for (const Result<Report>& known :
        ask_each(session.client(), questions, session.settings().timeout / 4)) {
     if (known && std::ranges::count(known->elements(), Report(member)) > 0)
-      return fail(
-          ErrorKind::invalid,
-          "member " + std::to_string(member) +
-              " was removed or declared dead: join with a new number and an empty directory");
+      return fail(ErrorKind::invalid, "member " + std::to_string(member) +
+                                          " was removed or declared dead: join with a new number "
+                                          "and an empty directory, and keep the old one");
     // A member before version 0.5.0 does not know the question.
     if (known || known.error().kind == ErrorKind::invalid) {
       ++answers;

@@ -101,14 +101,23 @@ Status set_size_limit(Session& session, const KeyspaceStep& step, const Messages
 /// A client may be limited to a keyspace that was dropped before the backup, so this does not check
 /// the names, as with_client() would.
 Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
-                   const Messages& messages) {
-  if (clients.empty()) return {};
+                   const ClusterMap& saved, const Messages& messages) {
+  if (clients.empty() && saved.revoked_keys.empty()) return {};
   KV_ASSIGN(const HeldMap held, held_map(session));
+  const bool takes_revoked =
+      saved.cluster != held.map.cluster && (held.capabilities & kKnowsRevokedKeys) != 0;
+  if (clients.empty() && !takes_revoked) return {};
   const auto with_clients = [&](ClusterMap next) -> Result<ClusterMap> {
     ++next.epoch;
     next.reason = "clients restored";
     for (const ClientAccess& client : clients)
-      if (!contains(next.clients, client)) next.clients.push_back(client);
+      if (!contains(next.clients, client) && !next.has_revoked(client.key))
+        next.clients.push_back(client);
+    // The cluster's own revoked keys stay. The voters remove duplicates and keys that are in use.
+    const size_t room = takes_revoked ? ClusterMap::kRevokedKeysMax - next.revoked_keys.size() : 0;
+    const auto count = static_cast<ptrdiff_t>(std::min(room, saved.revoked_keys.size()));
+    next.revoked_keys.insert(next.revoked_keys.end(), saved.revoked_keys.end() - count,
+                             saved.revoked_keys.end());
     KV_TRY(check(next));
     return next;
   };
@@ -178,7 +187,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
       KV_TRY(set_size_limit(session, step, messages));
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
-  if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, messages));
+  if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, backup.map, messages));
   for (const KeyspaceStep& step : steps)
     for (const char* suffix : {".keys", ".keys.sum"})
       if (code == ExitCode::done && options.resume)

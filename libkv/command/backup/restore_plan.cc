@@ -136,6 +136,11 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
 
 ClientSteps plan_clients(const ClusterMap& saved, const ClusterMap& present) {
   ClientSteps steps;
+  for (const ClientAccess& client : present.clients)
+    if (saved.cluster != present.cluster && saved.has_revoked(client.key))
+      steps.texts.push_back(
+          "warning: client " + client.name +
+          " has a key that the backup's cluster had revoked: run kv-access remove " + client.name);
   for (const ClientAccess& client : saved.clients) {
     if (contains(present.clients, client)) continue;
     const std::string name = "client " + client.name;
@@ -144,7 +149,7 @@ ClientSteps plan_clients(const ClusterMap& saved, const ClusterMap& present) {
     };
     if (std::ranges::any_of(present.clients, clashes)) {
       steps.texts.push_back(name + " is not restored: another client has its name or key");
-    } else if (saved.cluster == present.cluster) {
+    } else if (saved.cluster == present.cluster || present.has_revoked(client.key)) {
       steps.texts.push_back(name + " is not restored: it was removed from this cluster");
     } else {
       steps.texts.push_back(name + " is added, with the role " + to_string(client.role));

@@ -55,6 +55,14 @@ ClusterSurvey prompt_views(const Client& client, const SurveyOptions& options) {
 
 Result<Informed> ask_for_ring(Client& client, Clock& clock, const ClusterSurvey& views,
                               const SurveyOptions& options) {
+  if (!options.only_at.empty()) {
+    auto answers = ask_each(client, {{options.only_at, "ring", Report()}},
+                            std::min(options.timeout, options.member_timeout));
+    KV_TRY(answers[0]);
+    if (number_at(*answers[0], {"asked_member"}) != options.only_member)
+      return fail(ErrorKind::unavailable, options.only_at + " is another member");
+    return Informed{options.only_at, std::move(*answers[0])};
+  }
   if (!views.members.empty()) {
     const Endpoint& endpoint = views.members.front().endpoint;
     auto answers = ask_each(client, {{endpoint, "ring", Report()}}, options.member_timeout);
@@ -70,6 +78,7 @@ void ask_members(const Client& client, const std::vector<MemberSurvey*>& members
   Report details;
   if (options.with_histograms) details.set("histograms", true);
   if (options.with_traffic) details.set("traffic", true);
+  if (options.only_member != 0) details.set("probe", true);
   if (options.with_sizes) details.set("sizes", true);
   std::vector<Question> questions;
   for (const MemberSurvey* member : members)
@@ -86,18 +95,15 @@ void ask_members(const Client& client, const std::vector<MemberSurvey*>& members
   }
 }
 
-}  // namespace
-
-Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options) {
-  const ClusterSurvey views =
-      options.unheard_timeout > Duration::zero() ? prompt_views(client, options) : ClusterSurvey();
-  KV_ASSIGN(Informed first, ask_for_ring(client, clock, views, options));
-  ClusterSurvey found{std::move(first.report), {}, {}};
+/// Asks the members of `ring`.
+ClusterSurvey survey_ring(Client& client, Clock& clock, Report ring, const ClusterSurvey& views,
+                          const SurveyOptions& options) {
+  ClusterSurvey found{std::move(ring), {}, {}};
   for (const Report& row : elements_at(found.ring, {"members"})) {
     if (options.only_member != 0 && number_at(row, {"member"}) != options.only_member) continue;
     MemberSurvey& member = found.members.emplace_back();
     member.member = static_cast<MemberNumber>(number_at(row, {"member"}));
-    member.endpoint = text_at(row, {"endpoint"});
+    member.endpoint = options.only_at.empty() ? text_at(row, {"endpoint"}) : options.only_at;
     member.is_named = std::ranges::count(client.endpoints(), member.endpoint) > 0;
   }
   std::vector<MemberSurvey*> heard, unheard;
@@ -109,6 +115,57 @@ Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& 
   ask_members(client, heard, options, timeout);
   ask_members(client, unheard, options, options.unheard_timeout);
   found.took = clock.now() - asked;
+  for (MemberSurvey& member : found.members) {
+    const std::string& cluster = member.view().cluster;
+    if (cluster.empty() || cluster == text_at(found.ring, {"cluster"})) continue;
+    member.other_cluster = cluster;
+    member.why = "it belongs to cluster " + cluster;
+    member.cluster.reset();
+    member.status.reset();
+    member.roots.reset();
+  }
+  return found;
+}
+
+std::optional<ClusterSummary> find_other_cluster(const ClusterSurvey& survey) {
+  for (const MemberSurvey& member : survey.members) {
+    if (member.gossip().other_cluster) return member.gossip().other_cluster;
+    if (!member.other_cluster.empty()) return ClusterSummary{member.other_cluster, member.endpoint};
+  }
+  return std::nullopt;
+}
+
+/// A client's own key does not work in the other cluster, so the summary may be all that is known.
+ClusterSize measure_cluster(Client& client, Clock& clock, const ClusterSummary& summary,
+                            Duration timeout) {
+  auto rings = ask_each(client, {{summary.endpoint, "ring", Report()}}, timeout);
+  if (!rings[0] || text_at(*rings[0], {"cluster"}) != summary.cluster)
+    return {summary.cluster, summary.members, summary.age_seconds};
+  return size_of_cluster(
+      survey_ring(client, clock, std::move(*rings[0]), {}, {.timeout = timeout}));
+}
+
+}  // namespace
+
+ClusterSize size_of_cluster(const ClusterSurvey& survey) {
+  ClusterSize size{text_at(survey.ring, {"cluster"}), survey.members.size()};
+  for (const MemberSurvey& member : survey.members) {
+    size.age_seconds = std::max(size.age_seconds, member.gossip().cluster_age_seconds);
+    if (!member.node().keys) continue;
+    size.answering.push_back(member.member);
+    size.keys += *member.node().keys;
+  }
+  return size;
+}
+
+Result<ClusterSurvey> survey(Client& client, Clock& clock, const SurveyOptions& options) {
+  const ClusterSurvey views =
+      options.unheard_timeout > Duration::zero() ? prompt_views(client, options) : ClusterSurvey();
+  KV_ASSIGN(Informed first, ask_for_ring(client, clock, views, options));
+  ClusterSurvey found = survey_ring(client, clock, std::move(first.report), views, options);
+  const Duration timeout = std::min(options.timeout, options.member_timeout);
+  if (const auto other = find_other_cluster(found); other && options.only_member == 0)
+    found.other_cluster = measure_cluster(client, clock, *other, timeout / 2);
   if (options.with_roots) {
     KV_ASSIGN(found.map, map_to_plan_by(client, first.endpoint, timeout));
   }

@@ -24,6 +24,8 @@ struct MemberSurvey {
   DecodedReport<MemberReport> status;  ///< What its own daemons say.
   std::optional<Report> roots;         ///< Of its Merkle trees, where asked for.
   std::string why;
+  /// It has answered as a member of this cluster, so its reports were left out.
+  std::string other_cluster = {};
 
   const ViewReport& view() const { return cluster.fields(); }
   const MemberReport& report() const { return status.fields(); }
@@ -33,6 +35,14 @@ struct MemberSurvey {
   const RepairReport& repair() const { return report().repair; }
 };
 
+/// The facts by which an admin tells a cluster from another one that it has met.
+struct ClusterSize {
+  std::string cluster;
+  uint64_t members = 0, age_seconds = 0;
+  std::vector<MemberNumber> answering = {};  ///< The members whose keys are counted.
+  uint64_t keys = 0;
+};
+
 struct ClusterSurvey {
   Report ring;  ///< The map, of the first coordinator that answered: who owns what.
   std::vector<MemberSurvey> members;  ///< A row for each member of that map, in its order.
@@ -40,7 +50,10 @@ struct ClusterSurvey {
   /// With roots: the map itself, to plan by. It is read last, so it is no older than what the
   /// members say. None: this client may not read it, as only admins may.
   std::optional<ClusterMap> map = {};
+  std::optional<ClusterSize> other_cluster = {};  ///< One that a member has met.
 };
+
+ClusterSize size_of_cluster(const ClusterSurvey& survey);
 
 struct SurveyOptions {
   bool with_roots = false;
@@ -52,6 +65,7 @@ struct SurveyOptions {
   /// If it is not zero, a member that the others do not hear gets only this long to answer.
   Duration unheard_timeout{};
   MemberNumber only_member = 0;  ///< If it is not 0, the survey has no row for any other member.
+  std::string only_at = {};  ///< If set, that member is asked at this endpoint, and nobody else.
 };
 
 /// Errors: as ask_first(). A member that does not answer is a row.

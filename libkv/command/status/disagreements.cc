@@ -33,7 +33,7 @@ void compare_cluster_ids(const ClusterSurvey& survey, std::vector<std::string>* 
       if (!id.empty() && id != expected)
         found->push_back(of_another_cluster(member.member, daemon, id, expected));
     };
-    compare("kv-coordinator", member.view().cluster);
+    compare("kv-coordinator", member.cluster ? member.view().cluster : member.other_cluster);
     compare("kv-node", member.node().cluster);
   }
 }

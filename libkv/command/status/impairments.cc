@@ -77,6 +77,7 @@ void add_bad_links(const ClusterSurvey& survey, std::vector<Impairment>* found) 
                           listed({seen.peers.begin(), seen.peers.end()}) + " have stalled " +
                           std::to_string(seen.stalls) + " times (" + std::to_string(seen.losses) +
                           " with TCP retransmission timeouts)"});
+    if (seen.losses > 0) found->back().lossy_peers.assign(seen.peers.begin(), seen.peers.end());
   }
 }
 
@@ -91,6 +92,15 @@ std::vector<Impairment> impairments(const ClusterSurvey& survey) {
     found.push_back({slow.member, Impairment::Cause::slow, std::move(slow.text)});
   std::ranges::stable_sort(found, {}, &Impairment::cause);
   return found;
+}
+
+std::vector<MemberNumber> lossy_without(const ClusterSurvey& survey, uint64_t stopped) {
+  std::vector<MemberNumber> lossy;
+  for (Impairment& each : impairments(survey)) {
+    std::erase(each.lossy_peers, stopped);
+    if (each.member != stopped && !each.lossy_peers.empty()) lossy.push_back(each.member);
+  }
+  return lossy;
 }
 
 }  // namespace kv

@@ -13,7 +13,8 @@ struct Impairment {
   enum class Cause : uint8_t { connections, link, slow, log };
   MemberNumber member = 0;
   Cause cause = Cause::slow;
-  std::string text;  ///< It names the member, and gives the evidence.
+  std::string text;                            ///< It names the member, and gives the evidence.
+  std::vector<MemberNumber> lossy_peers = {};  ///< The other ends, if TCP has confirmed losses.
 };
 
 struct ImpairmentCause {
@@ -30,5 +31,7 @@ inline constexpr ImpairmentCause kImpairmentCauses[] = {
 
 /// Returns them in the order of their causes, since an earlier one may explain a later one.
 std::vector<Impairment> impairments(const ClusterSurvey& survey);
+/// Returns the members that would still lose packets without `stopped`. No quorum should need them.
+std::vector<MemberNumber> lossy_without(const ClusterSurvey& survey, uint64_t stopped);
 
 }  // namespace kv

@@ -160,8 +160,17 @@ void read_fields(const FieldReader& in, NodeReport* node) {
   in["storage"]["reads"]["gets"].read(&node->storage_gets);
 }
 
+void read_fields(const FieldReader& in, ClusterSummary* summary) {
+  in["cluster"].read(&summary->cluster);
+  in["endpoint"].read(&summary->endpoint);
+  in["members"].read(&summary->members);
+  in["age_seconds"].read(&summary->age_seconds);
+}
+
 void read_fields(const FieldReader& in, GossipReport* gossip) {
   read_common_fields(in, gossip);
+  in["cluster_age_seconds"].read(&gossip->cluster_age_seconds);
+  in["other_cluster"].read(&gossip->other_cluster);
   in["voter"].read(&gossip->voter);
   in["start_judged"].read(&gossip->start_judged);
   in["store_failed"].read(&gossip->store_failed);
@@ -245,6 +254,7 @@ void decode_fields(const Report& report, MemberReport* fields, FieldLog* log) {
   const FieldReader in(&report, log);
   in["epoch"].read(&fields->epoch);
   in["gossip_lost"].read(&fields->gossip_lost);
+  in["not_reached_by"].read(&fields->not_reached_by);
   in["settings_differ"].read(&fields->settings_differ);
   in["coordinator"].read(&fields->coordinator);
   in["node"].read(&fields->node);

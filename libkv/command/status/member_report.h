@@ -74,7 +74,16 @@ struct NodeReport : DaemonReport {
   ReportedNumber syncs, sync_us_total, sync_us_recent;
 };
 
+/// What a kv-gossip tells another cluster about its own.
+struct ClusterSummary {
+  std::string cluster;
+  std::string endpoint;  ///< Of its member's coordinator.
+  uint64_t members = 0, age_seconds = 0;
+};
+
 struct GossipReport : DaemonReport {
+  uint64_t cluster_age_seconds = 0;  ///< The time since this member's first map.
+  std::optional<ClusterSummary> other_cluster;
   std::optional<bool> voter, start_judged;
   bool store_failed = false, store_is_retried = false;
   std::optional<std::string> store_error;
@@ -129,6 +138,7 @@ struct MemberReport {
   ReportedNumber epoch;  ///< It is 0 if the member has no cluster map.
   bool gossip_lost = false;
   std::vector<std::string> settings_differ;
+  std::vector<MemberNumber> not_reached_by;  ///< See coordinator/reach_check.h.
   CoordinatorReport coordinator;
   NodeReport node;
   GossipReport gossip;

@@ -404,6 +404,7 @@ constexpr Metric kHttpMetrics[] = {
     {"kv_http_connections_dropped_total", kCounter, "connections",
      "Connections closed because they stalled, or to stay within a limit."},
     {"kv_http_streams", kGauge, "streams", "Scans, watches and bulk loads in progress."},
+    {"kv_http_log_lines_dropped_total", kCounter, "lines", "Log lines that could not be written."},
     {"kv_http_certificate_expiry_timestamp_seconds", kGauge, "seconds",
      "When the TLS certificate expires, since 1970. It is absent without TLS."},
     {"kv_http_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
@@ -438,6 +439,9 @@ constexpr Metric kRedisMetrics[] = {
      "Connections refused at redis.connections_max."},
     {"kv_redis_connections_dropped_total", kCounter, "connections",
      "Connections closed for a protocol error, or to stay within a limit."},
+    {"kv_redis_log_lines_dropped_total", kCounter, "lines", "Log lines that could not be written."},
+    {"kv_redis_certificate_expiry_timestamp_seconds", kGauge, "seconds",
+     "When the TLS certificate expires, since 1970. It is absent without TLS."},
     {"kv_redis_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
 };
 

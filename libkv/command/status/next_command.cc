@@ -9,6 +9,7 @@
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/space.h"
+#include "libkv/ring/member_settings.h"
 
 namespace kv {
 
@@ -82,6 +83,19 @@ std::string advice_for(const Impairment& impairment) {
   return recipe(kImpairmentCauses[static_cast<size_t>(impairment.cause)].recipe);
 }
 
+/// kv-serve rewrites its settings at each start, and its default host follows the address.
+std::string advice_for_settings(const MemberSurvey& member, const Report& row) {
+  const std::string number = std::to_string(member.member);
+  std::string restore = "set the cluster map's values in member " + number +
+                        (uses_kv_serve() ? "'s options" : "'s kv.toml") + ", then " +
+                        daemon_command("restart", row, {});
+  const std::string labels = changed_labels(member.report().settings_differ);
+  if (labels.empty()) return restore;
+  const std::string relabel = "kv-member label " + number + " " + labels;
+  return uses_kv_serve() ? relabel + ", or, if it has not moved, " + restore
+                         : restore + ", or, if it has moved, " + relabel;
+}
+
 bool has_failed_vote_store(const MemberSurvey& member) {
   return member.gossip().store_failed;
 }
@@ -122,9 +136,17 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
     return first != found.end() ? &*first : nullptr;
   };
   const std::vector<Impairment> impaired = impairments(survey);
-  // Such a member must not be taken for one that is stopped.
-  for (const Impairment& each : impaired)
-    if (is_elsewhere(survey, surveyed(survey, each.member))) return advice_for(each);
+  // Such a member must not be taken for one that is stopped. But if another one is, starting that
+  // is the quicker cure.
+  const auto is_stopped = [](const Report& row) {
+    return is_away(row) && !may_be_cut_off(row) && text_at(row, {"state"}) != "dead";
+  };
+  for (const Impairment& each : impaired) {
+    if (!is_elsewhere(survey, surveyed(survey, each.member))) continue;
+    const auto stopped = std::ranges::find_if(members.elements(), is_stopped);
+    if (stopped == members.elements().end()) return advice_for(each);
+    return start_command(*stopped) + ", or, if it is lost, " + advice_for(each);
+  }
   if (const Obstacle* hiding = first_that(&Obstacle::hides_members)) return hiding->next;
   const Obstacle* urgent = first_that(&Obstacle::unsettles);
   bool has_backlog = false, is_refilling = false;
@@ -193,8 +215,7 @@ std::string next_command(const ClusterSurvey& survey, const Report& members) {
   if (is_refilling || (has_backlog && !is_backlog_routine(survey))) return "kv-wait --settled";
   for (const MemberSurvey& member : survey.members)
     if (!member.report().settings_differ.empty())
-      return "set the cluster map's values in member " + std::to_string(member.member) +
-             "'s kv.toml, then " + daemon_command("restart", row_of(member.member), {});
+      return advice_for_settings(member, row_of(member.member));
   return "";
 }
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "libkv/base/planted.h"
+#include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/gossip_obstacles.h"
@@ -25,15 +26,26 @@ bool cannot_reach_itself(const MemberSurvey& member) {
          member.node().uptime_seconds >= 2U;
 }
 
+std::string describe_cluster(const ClusterSize& size) {
+  std::string text = size.cluster;
+  if (size.members != 0)
+    text += ", with " + std::to_string(size.members) + (size.members == 1 ? " member" : " members");
+  if (size.age_seconds != 0)
+    text += ", at least " + format_duration(std::chrono::seconds(size.age_seconds)) + " old";
+  if (size.answering.empty()) return text + ", whose keys cannot be counted from here";
+  return text + ", with " + std::to_string(size.keys) + " replicas of keys on member " +
+         listed(size.answering);
+}
+
 class ObstacleSearch {
  public:
   explicit ObstacleSearch(const ClusterSurvey& survey) : survey_(survey) {}
 
   std::vector<Obstacle> run() {
+    find_other_cluster();
     find_changed_addresses();
     find_translated_addresses();
     find_other_keys();
-    find_strangers();
     find_old_versions();
     // Each of those makes members deaf to each other on a sound network.
     if (found_.empty()) find_split();
@@ -108,16 +120,21 @@ class ObstacleSearch {
                       recipe("A member has an outdated key"), true});
   }
 
-  void find_strangers() {
-    for (const MemberNumber member : listed_by_any(&DaemonReport::strangers)) {
-      const std::string number = std::to_string(member);
-      const bool is_member = !row_of(member).members().empty() && !is_dead(member);
-      found_.push_back({"a member " + number + " of another cluster sends to this one: " +
-                            (is_member ? "if it has missed kv-recover apply, apply the recovery "
-                                         "file there; otherwise stop it"
-                                       : "stop it; it may have been left out by kv-recover"),
-                        recipe("A process that must not run"), true});
-    }
+  /// Either cluster may be the one with the data, so neither is blamed.
+  void find_other_cluster() {
+    std::string text;
+    for (const MemberSurvey& member : survey_.members)
+      if (!member.other_cluster.empty())
+        text +=
+            "member " + std::to_string(member.member) + "'s address answers for another cluster; ";
+    for (const MemberNumber member : listed_by_any(&DaemonReport::strangers))
+      text += "a member " + std::to_string(member) + " of another cluster sends to this one; ";
+    if (text.empty() && !survey_.other_cluster) return;
+    text += "this cluster is " + describe_cluster(size_of_cluster(survey_));
+    if (survey_.other_cluster) text += "; the other is " + describe_cluster(*survey_.other_cluster);
+    found_.push_back({"two clusters have met: " + text +
+                          "; delete nothing, because each may have the only copy of its data",
+                      recipe("Two clusters meet"), true});
   }
 
   void find_old_versions() {
@@ -174,8 +191,8 @@ class ObstacleSearch {
                         daemon_command("restart", row, {"kv-node"}), false, true});
     }
     if (!status.node.copies_not_mended.empty()) {
-      found_.push_back({name + "'s kv-node has damage that it cannot repair by itself: it must "
-                               "refill from an empty directory",
+      found_.push_back({name + "'s kv-node has damage that it cannot repair by itself: set its "
+                               "directory aside, and let it refill",
                         recipe("Data is corrupt")});
     }
   }

@@ -312,6 +312,10 @@ std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberN
       missing.push_back(member_text(member) + "'s " + name + " has no cluster map");
   }
   missing_of_daemons(found, &missing);
+  for (const MemberNumber other : found.report().not_reached_by)
+    missing.push_back(
+        member_text(other) + " has not reached " + member_text(member) +
+        " since its start: if this outlasts the DNS caches, check the name and the firewall");
   if (is_to_settle) owed_by_member(found, &missing);
   if (is_to_idle) add_pending_work(found, &missing);
   return missing;

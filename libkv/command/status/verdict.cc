@@ -12,6 +12,7 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/gossip_obstacles.h"
+#include "libkv/command/status/impairments.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/model/keyspace.h"
 
@@ -301,8 +302,15 @@ std::vector<uint64_t> lost_without(const ClusterSurvey& survey, const Report& me
     up.erase(number);
     takers.erase(number);
   }
-  const Failing failing = failing_through(
-      survey, up, takers, [&](const MemberSurvey& other) { return other.member != member; });
+  Members absent{member};
+  for (const MemberNumber lossy : lossy_without(survey, member)) {
+    absent.insert(lossy);
+    up.erase(lossy);
+    takers.erase(lossy);
+  }
+  const Failing failing = failing_through(survey, up, takers, [&](const MemberSurvey& other) {
+    return !absent.contains(other.member);
+  });
   std::set<uint64_t> lost(failing.reads.begin(), failing.reads.end());
   lost.insert(failing.writes.begin(), failing.writes.end());
   add_sole_holdings(survey, up, member, &lost);

@@ -7,6 +7,8 @@
 
 #include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/settled.h"
+#include "libkv/transport/endpoint.h"
+#include "libkv/zmtp/host_lookup.h"
 
 namespace kv {
 
@@ -75,11 +77,27 @@ class IdleConfirmation {
   Epoch idle_at_ = 0;  ///< 0: the last survey was not idle.
 };
 
+/// Returns where a daemon with this endpoint listens on this host (net/listen_plan.h). Its name may
+/// still lead to the process that it replaces.
+Result<Endpoint> on_this_host(const Endpoint& endpoint, Duration time) {
+  KV_ASSIGN(const ParsedEndpoint parsed, parse_endpoint(endpoint));
+  if (parsed.scheme != ParsedEndpoint::Scheme::tcp) return endpoint;
+  const std::vector<std::string> addresses =
+      has_host_name(parsed) ? HostLookup::of(parsed.host)->wait(time) : std::vector{parsed.host};
+  const auto own = std::ranges::find_if(addresses, is_own_address);
+  return tcp_endpoint(own != addresses.end() ? *own : "127.0.0.1", parsed.port);
+}
+
 }  // namespace
 
 Waited wait_for_cluster(Client& client, Clock& clock, const WaitOptions& options) {
-  return wait_for_cluster([&](const SurveyOptions& how) { return survey(client, clock, how); },
-                          clock, options);
+  const auto make_survey = [&](SurveyOptions how) -> Result<ClusterSurvey> {
+    if (!options.own_endpoint.empty()) {
+      KV_ASSIGN(how.only_at, on_this_host(options.own_endpoint, how.timeout));
+    }
+    return survey(client, clock, how);
+  };
+  return wait_for_cluster(make_survey, clock, options);
 }
 
 Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitOptions& options) {

@@ -18,7 +18,9 @@ enum class WaitGoal { ready, settled, idle };
 struct WaitOptions {
   WaitGoal goal = WaitGoal::ready;
   Duration timeout{};
-  MemberNumber member = 0;    ///< If it is not 0, only this member must reach the goal.
+  MemberNumber member = 0;  ///< If it is not 0, only this member must reach the goal.
+  /// The endpoint of that member's coordinator, if it is to run on this host.
+  std::string own_endpoint = {};
   Duration interval = 100ms;  ///< Between two surveys.
   /// Is called every ten seconds with each cause that waiting cannot remove.
   std::function<void(const std::string&)> on_blocked = {};

@@ -63,7 +63,7 @@ std::optional<CapabilityTable::Objection> CapabilityTable::objection(const Clust
         continue;
       const std::string name = "member " + std::to_string(member.number);
       return Objection{
-          member.number, is_known,
+          member.number,
           is_known ? name + " runs an older version, which would misread " + required.change +
                          ": upgrade and start all its daemons, or remove it with kv-member"
                    : name + " has not reported its version, and an older one would misread " +

@@ -39,7 +39,6 @@ class CapabilityTable {
 
   struct Objection {
     MemberNumber member = 0;
-    bool is_known = false;  ///< False: its version was never heard.
     std::string text;
   };
   /// Returns the first member that would misread the change from `held` to `next`.

@@ -3,6 +3,7 @@ unit_tests += {'coordinator': files(
   'load/request_admission_test.cc',
   'group_desk_test.cc',
   'put_get_world_test.cc',
+  'reach_check_test.cc',
   'register_handover_test.cc',
   'request_traces_test.cc',
   'role_check_test.cc',

@@ -93,6 +93,15 @@ TEST_F(RegisterHandoverTest, AKeyChangesItsLeaderOnlyAfterItsRequestsHaveEnded) 
   EXPECT_FALSE(handover_.is_contended("key", now_));
 }
 
+TEST_F(RegisterHandoverTest, AHeldRequestIsRefusedInTime) {
+  msg::ClientPut put;
+  put.time_left = 1s;
+  handover_.hold("key", PeerId{10}, RegisterRequest(put, now_));
+  EXPECT_TRUE(pass(500ms).empty());
+  EXPECT_EQ(pass(450ms), std::vector{Answer::unavailable});
+  EXPECT_EQ(handover_.open(), 1U);
+}
+
 TEST_F(RegisterHandoverTest, NoRequestIsHeldForALeaderThatIsDown) {
   tell_liveness_of_leader(Liveness::down);
   EXPECT_FALSE(handover_.must_hold("key", 3, now_));

@@ -52,12 +52,13 @@ TEST_F(GossipStoreTest, AStartComesBackWhole) {
   }
 }
 
-TEST_F(GossipStoreTest, TheHistoryHasTheLastEpochs) {
+TEST_F(GossipStoreTest, TheHistoryHasTheFirstAndTheLastEpochs) {
   const Epoch last = GossipStore::kHistoryMax + 5;
   for (Epoch epoch = 1; epoch <= last; ++epoch) keep(DecidedRow{map_of(epoch)});
   const auto history = GossipStore(*meta_).history().value();
   ASSERT_EQ(history.size(), GossipStore::kHistoryMax);
-  EXPECT_EQ(history.front().epoch, 6u);
+  EXPECT_EQ(history.front().epoch, 1U);
+  EXPECT_EQ(history[1].epoch, 7U);
   EXPECT_EQ(history.back().epoch, last);
 }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/codec/map_codec.h"
 #include "tests/unit/ring/moving_maps.h"
 
 namespace kv {
@@ -18,6 +19,29 @@ Capabilities required(const ClusterMap& held, const Result<ClusterMap>& next) {
   Capabilities bits = 0;
   for (const Requirement& requirement : requirements_of(held, *next)) bits |= requirement.bit;
   return bits;
+}
+
+TEST(ProposalCheckTest, TheLatestRevokedKeysAreRememberedWhateverProgramProposes) {
+  const auto key = [](size_t number) {
+    return std::string(28, 'k') + std::to_string(1000 + number);
+  };
+  ClusterMap held = map_with(3, {.n = 3});
+  const auto agree = [&](Result<ClusterMap> proposed, bool remembers = true) {
+    proposed->revoked_keys.clear();
+    const ClusterMap before = std::exchange(held, with_revoked_keys(held, *proposed, remembers));
+    return required(before, held) & kKnowsRevokedKeys;
+  };
+  for (size_t number = 0; number <= ClusterMap::kRevokedKeysMax; ++number) {
+    ASSERT_EQ(agree(with_client(held, {"web", key(number), ClientRole::read, {}})), 0U);
+    ASSERT_EQ(agree(without_client(held, "web")), kKnowsRevokedKeys);
+  }
+  EXPECT_EQ(decode_map(encode_map(held)).value(), held);
+  EXPECT_FALSE(held.has_revoked(key(0)));
+  EXPECT_TRUE(held.has_revoked(key(1)));
+  agree(with_client(held, {"web", key(1), ClientRole::read, {}}));
+  EXPECT_EQ(agree(without_client(held, "web"), false), 0U);
+  EXPECT_FALSE(held.has_revoked(key(1)));
+  EXPECT_TRUE(held.has_revoked(key(2)));
 }
 
 TEST(ProposalCheckTest, AnOlderCommandDoesNotCancelARaise) {

@@ -225,6 +225,19 @@ TEST(Impairments, TheMemberBehindABadLinkIsNamedAndNotThoseThatItAccuses) {
   EXPECT_NE(verdict_text(status_of(survey)).find("A link loses packets"), std::string::npos);
 }
 
+TEST(Impairments, NoOtherMemberCanStopWhileQuorumsWouldNeedALossyOne) {
+  ClusterSurvey survey = sample_survey();
+  const auto can_stop = [&](uint64_t member) {
+    return lost_without(survey, status_of(survey)["members"], member).empty();
+  };
+  EXPECT_TRUE(can_stop(3));
+  report_stalls(survey, 1, {2}, 3, 3);
+  EXPECT_FALSE(can_stop(3));
+  EXPECT_TRUE(can_stop(2));
+  report_stalls(survey, 2, {1}, 3, 3);
+  EXPECT_TRUE(can_stop(2)) << "that removes the only bad link";
+}
+
 TEST(Impairments, AnEvenlyBusyClusterHasNone) {
   ClusterSurvey survey = sample_survey();
   report_stalls(survey, 1, {2}, 5, 0);
