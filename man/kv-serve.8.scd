@@ -15,23 +15,22 @@ kv-serve - run a member's four daemons in the foreground
 daemons' logs go to stderr, with the daemon's name before each line.
 
 On SIGTERM, SIGINT or SIGQUIT it stops the daemons, beginning with kv-coordinator, and exits 0. SIGHUP is ignored. If a daemon ends by itself,
-*kv-serve* stops the others and fails, so that the supervisor starts the member again. Use *kv-wait --member* as its readiness probe.
+*kv-serve* stops the others and fails, so that the supervisor starts the member again. Use *kv-wait --self* as its readiness probe, but not for liveness.
 
 Without *--founders* and *--join*, a new member waits for *kv-init*(1) or *kv-member add*. Start it that way, too, to change its address with *kv-member endpoint*.
+If that changes its *--host*, also run *kv-member label*.
 
 # FOUNDERS
 
-The founders create a cluster only when all of them answer, have the same list and number of partitions, and belong to none. Until then each logs whom it waits for. They first listen for 15 seconds, in which any surviving
-member of an earlier cluster makes contact. A founder with an empty directory takes the cluster that it hears of, and refills as any member does. A founder that
-has its data needs no other founder to start.
+The founders create a cluster once all of them have answered for 15 seconds, have the same list and partitions, and belong to none. Until then each logs whom it waits for.
+A founder with an empty directory takes the cluster that it finds, and refills. One that has its data starts alone.
 
-A member with an empty directory fails with exit 7 if all other founders or seeds that answer have another cluster key.
+If all founders of a cluster that has grown lose their disks or are removed, they could create a second one. Two options prevent that:
 
-One risk remains. If all founders of a cluster that has grown lose their disks, and no other member reaches them in those seconds, or if all of them have been removed, they create a second, empty
-cluster, which clients with the cluster's key would use. So once a cluster has grown, also give its founders a *--seed*. *A founder with a seed never creates a cluster.*
+- With *--peers*, every address of that name must also answer and belong to no cluster, and the founders must be among them. A stopped container has no address.
+- A founder with *--seed* never creates a cluster. Add that once the cluster has grown.
 
-*--join* never brings back a member that was removed or declared dead, even with an empty directory. The same holds for a founder. Such a member serves nothing, fails with exit 2 at its next start,
-and needs a new number. The members remember the numbers that have been in use since version 0.5.0.
+A member that was removed or declared dead since version 0.5.0 fails with exit 2, even with an empty directory, and needs a new number.
 
 # OPTIONS
 
@@ -51,7 +50,7 @@ and needs a new number. The members remember the numbers that have been in use s
 Each option can come from a variable with its name: *KV_DIRECTORY*, *KV_FOUNDERS*, *KV_MEMBER*, *KV_SEED*, *KV_JOIN*=_true_ and so on. An option overrides its variable.
 *KV_PORT* is ignored if it is a URL, as Kubernetes sets it for a service named kv.
 
-*KV_LISTEN_TIME* replaces the founders' 15 seconds. The daemons read their other settings from the variables in *kv.toml*(5), such as *KV_NODE_MEMORY*.
+*KV_LISTEN_TIME* replaces the founders' 15 seconds; with *--peers*, make it longer than DNS caches that name. The daemons read their other settings from the variables in *kv.toml*(5), such as *KV_NODE_MEMORY*.
 
 # EXIT STATUS
 

@@ -11,11 +11,14 @@ kv-setup - make this host a member of a cluster
 
 # DESCRIPTION
 
-*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. It changes no existing file, except that it adds the first *--seed* options to a founder's settings. If a founder with *--seed* has no cluster map yet, its kv-gossip is restarted to read them.
+*kv-setup* writes a member's settings, starts its systemd units, and founds or joins a cluster. Run it as root. Once the member is in a cluster, it changes no file, except that it adds the first *--seed* options to a founder's settings. If a founder with *--seed* has no cluster map yet, its kv-gossip is restarted to read them.
 _/usr/share/doc/kv/installation.md_ has all steps.
 
 Founders may run it in any order, and again; see FOUNDERS in *kv-serve*(8). If another founder does not answer within ten seconds, it says so and exits 0,
 because the last founder creates the cluster. Only *kv-setup* founds or joins a cluster; a reboot does not.
+
+If a new member is refused, its units are stopped, and its settings removed. If a mistyped *--founders* or *--join* command has left a member waiting, the corrected command
+replaces its settings within a day, unless you have edited them or it would let a member with *--seed* create a cluster. No data is ever removed.
 
 Without *--founders* and *--join*, run *kv-init*(1) or *kv-member add* afterwards. The cluster's key must be in place, except that a member without *--founders* and *--seed* creates it.
 
@@ -28,7 +31,7 @@ Without *--founders* and *--join*, run *kv-init*(1) or *kv-member add* afterward
 
 *--if-absent*
 	If the member's file exists with the labels, weight, endpoints and seeds of these options, go on with it. Otherwise name the difference. Further settings in
-	the file do not count, nor do the seeds of a founder with *--seed*. *--founders* and *--join* imply this option.
+	the file do not count, nor do the seeds of a founder with *--seed*, or of a later member with *--founders*. *--founders* and *--join* imply this option.
 
 *--timeout* _TIME_
 	Wait this long for the other founders or for the seeds, as in _90s_ or _10m_. If they do not answer, exit 3. The default is 10s.

@@ -3,7 +3,7 @@
 # that brings it into a cluster. Source it after member.sh.
 # shellcheck disable=SC2154 # member.sh sets $daemons.
 
-readonly host_options=(member address founders seed port partitions dc rack host weight)
+readonly host_options=(member address founders peers seed port partitions dc rack host weight)
 
 # The values of the options, by their names without dashes.
 declare -A given=([port]=7001 [weight]=1)
@@ -12,7 +12,7 @@ founders=() seeds=() joins=false
 check_address() { # OPTION VALUE
   [[ $2 != \[* ]] || usage_error "$1 takes an IPv6 address without brackets"
   [[ ${2,,} != fe80:* ]] || usage_error "$1 $2: link-local addresses are not supported; give a routed one"
-  [[ $2 =~ ^[0-9A-Za-z]([0-9A-Za-z_.-]*[0-9A-Za-z])?$ || $2 =~ ^[0-9a-fA-F]*:[0-9a-fA-F:.]*:[0-9a-fA-F.]*$ ]] ||
+  [[ $2 =~ ^[0-9A-Za-z]([0-9A-Za-z_.-]*[0-9A-Za-z])?\.?$ || $2 =~ ^[0-9a-fA-F]*:[0-9a-fA-F:.]*:[0-9a-fA-F.]*$ ]] ||
     usage_error "$1 takes an IP address or a host's name without a port, not '$2'"
   [[ $2 == *[^0-9.]* || $2 =~ ^([0-9]+\.){3}[0-9]+$ ]] || usage_error "$1 takes an IP address of four numbers, not '$2'"
   [[ $2 != 0.0.0.0 && ! $2 =~ ^[0:]+$ ]] ||
@@ -40,6 +40,10 @@ is_host_option() {
 take_host_option() {
   case $1 in
     address) check_address "$3" "$2" ;;
+    peers)
+      check_address "$3" "$2"
+      [[ $2 == *[^0-9.]* && $2 != *:* && $2 != localhost ]] || usage_error "$3 takes a name that has the addresses of all members"
+      ;;
     seed) split_addresses seeds "$3" "$2" ;;
     founders)
       founders=()
@@ -53,32 +57,61 @@ take_host_option() {
   given[$1]=$2
 }
 
-# A founder's number and address follow from each other. Without both, the host's name tells which founder it is.
-identify_founder() {
-  local i name=${given[address]:-$(uname -n)} similar=()
+# If the founders are numbered like the pods of a StatefulSet, a host whose name continues the series is a later
+# member. After kv-0.x, kv-1.x and kv-2.x, the host kv-3 is member 4 at kv-3.x.
+identify_by_ordinal() { # NAME
+  [[ ${founders[0]} =~ ^([A-Za-z][^.]*-)(0|[1-9][0-9]{0,3})(\..*)?$ ]] || return
+  local i prefix=${BASH_REMATCH[1]} first=${BASH_REMATCH[2]} domain=${BASH_REMATCH[3]}
   for i in "${!founders[@]}"; do
-    [[ " ${founders[*]:i+1} " != *" ${founders[i]} "* ]] || usage_error "--founders names ${founders[i]} twice"
-    [[ ${founders[i]} != "$name" ]] || : "${given[member]:=$((i + 1))}"
-    [[ -n ${given[address]-} || ${founders[i]} != "$name".* && $name != "${founders[i]}".* ]] || similar+=($((i + 1)))
+    [[ ${founders[i]} == "$prefix$((first + i))$domain" ]] || return
+  done
+  [[ ${1%%.*} =~ ^"$prefix"([1-9][0-9]{0,3})$ ]] && ((BASH_REMATCH[1] >= first + ${#founders[@]})) || return
+  given[member]=$((BASH_REMATCH[1] - first + 1))
+  : "${given[address]:=${1%%.*}$domain}"
+}
+
+# A later member may have the founders' options, so that one template serves all. The founders are its seeds.
+become_later_member() {
+  seeds=("${founders[@]}" "${seeds[@]}")
+  founders=()
+}
+
+# A founder's number and address follow from each other. Without both, the host's name tells which member it is.
+identify_member() {
+  local i name=${given[address]:-$(uname -n)} similar=() founder
+  for i in "${!founders[@]}"; do
+    founder=${founders[i]%.}
+    [[ " ${founders[*]%.} " != *" $founder"@(| *)" $founder "* ]] || usage_error "--founders names $founder twice"
+    [[ $founder != "${name%.}" ]] || : "${given[member]:=$((i + 1))}"
+    [[ -n ${given[address]-} || $founder != "$name".* && $name != "$founder".* ]] || similar+=($((i + 1)))
   done
   [[ ${#similar[@]} != 1 ]] || : "${given[member]:=${similar[0]}}"
-  [[ -n ${given[member]-} ]] || usage_error "$name is not in --founders exactly once: give this founder's number with --member"
-  ((given[member] <= ${#founders[@]})) ||
-    usage_error "there are only ${#founders[@]} founders: member ${given[member]} needs --address, --seed and --join instead"
-  name=${founders[given[member] - 1]}
-  [[ ${given[address]:=$name} == "$name" ]] ||
-    usage_error "founder ${given[member]} is $name, but --address is ${given[address]}"
+  if [[ -z ${given[member]-} ]]; then
+    identify_by_ordinal "$name" || usage_error "$name is not in --founders exactly once: give this founder's number with --member"
+    [[ $joins == true ]] || say "member ${given[member]} is not a founder: a new one needs --join or kv-member add"
+    become_later_member
+  elif ((given[member] > ${#founders[@]})); then
+    [[ $joins == true && -n ${given[address]-} ]] ||
+      usage_error "there are only ${#founders[@]} founders: member ${given[member]} also needs --address and --join"
+    [[ " ${founders[*]%.} " != *" ${name%.} "* ]] || usage_error "$name is a founder: correct --member, or use --seed in place of --founders"
+    become_later_member
+  else
+    founder=${founders[given[member] - 1]}
+    [[ -z ${given[address]-} || ${name%.} == "${founder%.}" ]] ||
+      usage_error "founder ${given[member]} is $founder, but --address is $name"
+    given[address]=$founder joins=false
+  fi
 }
 
 # Call it after the last option.
 complete_host_options() {
   local partitions=${given[partitions]-1}
   if [[ ${#founders[@]} != 0 ]]; then
-    [[ $joins == false ]] || usage_error "--join does not work with --founders: use --address and --seed"
-    identify_founder
+    identify_member
   elif [[ -n ${given[partitions]-} ]]; then
     usage_error "--partitions works only with --founders"
   fi
+  [[ ${#founders[@]} != 0 || -z ${given[peers]-} ]] || seeds+=("${given[peers]}")
   [[ -n ${given[member]-} && -n ${given[address]-} ]] || usage_error "--member and --address are needed, or --founders"
   [[ $joins == false || ${#seeds[@]} != 0 ]] || usage_error "--join needs the address of a member in --seed"
   ((given[member] <= 65535)) || usage_error "a member's number is at most 65535"
@@ -153,6 +186,7 @@ entry_command() {
     endpoints_of _gossips kv-gossip "${founders[@]}"
     _command+=("$_program" --founder "${given[member]}" --timeout "$3")
     [[ -z ${given[partitions]-} ]] || _command+=(--partitions "${given[partitions]}")
+    [[ -z ${given[peers]-} ]] || _command+=(--peers "tcp://${given[peers]}:${given[port]}")
     is_founding || _command+=(--no-create)
     [[ -z ${KV_LISTEN_TIME-} ]] || _command+=(--listen-time "$KV_LISTEN_TIME")
     for _i in "${!_gossips[@]}"; do

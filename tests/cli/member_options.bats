@@ -22,7 +22,11 @@ setup() {
 --member 1 --founders db:7001|without a port
 --member 1 --founders a,b --address b|founder 1 is a, but --address is b
 --founders a,b --address c|c is not in --founders
---member 1 --founders a --join --seed b|--join does not work with --founders
+--member 4 --founders a,b,c --join|also needs --address
+--member 4 --founders a,b,c --address c --join|c is a founder
+--member 1 --founders a.,a|--founders names a twice
+--founders kv-0,kv-2 --address kv-3 --join|kv-3 is not in --founders
+--member 1 --founders a --peers 10.0.0.1|takes a name
 --member 1 --founders a --partitions 100|power of two
 --member 4 --address d --join|--join needs the address of a member
 --member 4 --address d --partitions 4|only with --founders

@@ -80,5 +80,5 @@ END
     "$program" --help
   done >>pages
   assert_exit 1 grep -a 'scripts/' pages tree/usr/share/doc/kv/operations.md tree/usr/bin/kv-get
-  assert_equal "$(ls -m tree/usr/share/doc/kv/examples)" 'client, compose, member.toml, scale.d'
+  assert_equal "$(ls -m tree/usr/share/doc/kv/examples)" 'client, compose, kubernetes, member.toml, scale.d'
 }

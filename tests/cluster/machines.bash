@@ -36,7 +36,9 @@ for unit in "$@"; do
     try-restart:*@*)
       [[ ! -e /var/lib/kv/$unit.pid ]] || { "$0" disable "$unit" && "$0" enable "$unit"; } || exit
       ;;
+    is-active:*@*) [[ -e /var/lib/kv/$unit.pid ]] && echo active ;;
     disable:*@*)
+      [[ -e /var/lib/kv/$unit.pid ]] || continue
       pid=$(<"/var/lib/kv/$unit.pid")
       kill "$pid"
       while [[ -e /proc/$pid/exe ]]; do sleep 0.05; done

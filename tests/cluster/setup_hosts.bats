@@ -87,14 +87,46 @@ share_key() {
   assert_exit 3 on 2 "$founders --member 2 --timeout 1s"
   assert_exit 7 on 3 "$founders --member 3"
   grep -q 'has another cluster key' err
+  assert_exit 7 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join'
+  # This member stays up, and its daemons keep the old key.
+  on 3 'kv-setup --member 3 --address 127.0.0.3 --seed 127.0.0.1,127.0.0.2,127.0.0.3'
   assert_exit 7 on 1 "$founders --member 1 --timeout 3s"
   grep -q '127.0.0.3:7001 has another cluster key' err
-  assert_exit 7 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join'
-  # Its daemons still have the old key.
-  cp key machines/127.0.0.4/etc/cluster.key
-  assert_exit 7 on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join'
-  grep -q '127.0.0.4:7001 has another cluster key.*restart' err
-  cp key machines/127.0.0.3/etc/cluster.key
+  share_again() { cp key "machines/127.0.0.$1/etc/cluster.key"; }
+  share_again 3
   assert_exit 7 on 3 "$founders --member 3"
   grep -q '127.0.0.3:7001 has another cluster key.*restart' err
+  assert_exit 7 on 3 'kv-setup --member 3 --address 127.0.0.3 --seed 127.0.0.1,127.0.0.2,127.0.0.3 --join'
+  grep -q '127.0.0.3:7001 has another cluster key.*restart' err
+  on 3 "systemctl try-restart $(echo kv-{gossip,node,coordinator,repair}@3) && $founders --member 3 --timeout 1m"
+  share_again 4
+  on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join --timeout 1m'
+}
+
+@test "a refused or mistyped kv-setup leaves nothing in the way of the corrected one" {
+  local join='kv-setup --address 127.0.0.4 --join'
+  make_machines
+  share_key
+  assert_exit 3 on 1 "${founders/.3/.33} --member 1 --timeout 1s"
+  assert_exit 3 on 1 "$founders --member 1 --timeout 1s"
+  assert_exit 3 on 2 "$founders --member 2 --timeout 1s"
+  on 3 "$founders --member 3 --timeout 1m && kv-wait --ready"
+  # Member 1 has entered the cluster after its kv-setup ended.
+  assert_exit 2 on 1 "$founders --member 1 --weight 2"
+  on 1 "systemctl disable $(echo kv-{gossip,node,coordinator,repair}@1)"
+  assert_exit 2 on 1 "$founders --member 1 --partitions 8"
+  assert_file_exist machines/127.0.0.1/etc/member-1.toml
+
+  assert_exit 2 on 4 "$join --member 2 --seed 127.0.0.1 --timeout 1m"
+  assert_equal "$(ls -A machines/127.0.0.4/etc)" cluster.key
+  assert_exit 3 on 4 "$join --member 44 --seed 127.0.0.11 --timeout 1s"
+  on 4 "$join --member 4 --seed 127.0.0.1 --timeout 1m && kv-wait --settled"
+  assert_exit 1 grep -r 127.0.0.11 machines/127.0.0.4/etc
+  assert_exit 3 on 4 "$join --member 5 --seed 127.0.0.1"
+  grep -q 'member 4 has the same ports' err
+  assert_file_not_exist machines/127.0.0.4/etc/member-5.toml
+  # A refusal does not stop a member that was serving.
+  rm machines/127.0.0.3/etc/member-3.toml
+  assert_exit 2 on 3 "$founders --member 3 --partitions 8"
+  on 1 'kv-wait --ready'
 }

@@ -35,8 +35,9 @@ make_hosts() {
     cp "$package" "$root/root"
     cat >"$root/usr/local/bin/scp" <<'END'
 #!/bin/bash
-# scp -p FROM TO
+# scp [-p] FROM TO
 path_of() { sed -E 's|^root@([0-9.]+):([^/])|root@\1:/root/\2|; s|^root@([0-9.]+):|/hosts/\1|' <<<"$1"; }
+[[ $1 == -p ]] || exec cp "$(path_of "$1")" "$(path_of "$2")"
 exec cp --preserve=mode,timestamps "$(path_of "$2")" "$(path_of "$3")"
 END
     chmod +x "$root/usr/local/bin/scp"
