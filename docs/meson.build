@@ -9,3 +9,4 @@ install_data('../examples/client/main.cc', '../examples/client/meson.build',
 install_data('../examples/scale.d/add', '../examples/scale.d/remove', '../examples/scale.d/hosts',
   '../examples/scale.d/ssh_config', install_dir: documents / 'examples' / 'scale.d')
 install_data('../examples/compose/compose.yaml', '../examples/compose/prepare', install_dir: documents / 'examples' / 'compose')
+install_data('../examples/kubernetes/kv.yaml', '../examples/kubernetes/make-keys', install_dir: documents / 'examples' / 'kubernetes')

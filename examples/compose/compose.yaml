@@ -12,15 +12,18 @@ x-member: &member
   restart: unless-stopped
   mem_limit: 512m
   stop_grace_period: 30s
+  networks:
+    default: {aliases: [members]}
   depends_on:
     keys: {condition: service_completed_successfully}
   healthcheck:
-    test: [CMD-SHELL, 'kv-wait --member "$$KV_MEMBER" --timeout 2s']
+    test: [CMD-SHELL, kv-wait --self --timeout 2s]
     interval: 5s
     start_period: 1m
 
 x-member-environment: &member-environment
   KV_FOUNDERS: kv1,kv2,kv3
+  KV_PEERS: members
   KV_KEY_FILE: /keys/cluster/cluster.key
   # The commands in the container read the file that kv-serve writes.
   KV_CONFIG: /data/kv-serve.toml

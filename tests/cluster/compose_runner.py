@@ -11,8 +11,6 @@ import subprocess
 import tarfile
 import time
 
-import yaml
-
 
 def run(*words, **options):
     return subprocess.run([str(word) for word in words], check=True, **options)
@@ -39,8 +37,8 @@ def mount_of(volume):
 
 
 class Compose:
-    def __init__(self, image, config):
-        self.services = yaml.safe_load(pathlib.Path(config).read_text())["services"]
+    def __init__(self, image, services):
+        self.services = services
         self.directory = pathlib.Path.cwd()
         self.root = self.directory / "root"
         self.image = self.unpack(image)
@@ -64,10 +62,16 @@ class Compose:
 
     def publish_names(self):
         """Overwrites the file in place, because the containers have it mounted."""
-        text = "".join(f"{address} {name}\n" for name, address in self.addresses.items())
+        text = ""
+        for name, address in self.addresses.items():
+            network = self.services[name].get("networks", {}).get("default") or {}
+            text += "".join(f"{address} {each}\n" for each in [name, *network.get("aliases", [])])
         descriptor = os.open(self.directory / "hosts", os.O_WRONLY | os.O_CREAT, 0o644)
         os.write(descriptor, text.ljust(1000).encode() + b"\n")
         os.close(descriptor)
+
+    def name_files(self, _name):
+        return [(str(self.directory / "hosts"), "/etc/hosts", True)]
 
     def volume(self, name):
         return self.directory / "volumes" / name
@@ -80,14 +84,15 @@ class Compose:
         for link in ("lo", "eth0"):
             run("ip", "-n", namespace, "link", "set", link, "up")
 
-    def write_bundle(self, service, bundle, namespace):
+    def write_bundle(self, name, bundle, namespace):
+        service = self.services[name]
         bundle.mkdir()
         run("runc", "spec", cwd=bundle)
         spec = json.loads((bundle / "config.json").read_text())
         uid, gid = map(int, service.get("user", self.image["User"]).split(":"))
         environment = [f"{name}={value}" for name, value in service.get("environment", {}).items()]
         spec["root"] = {"path": str(self.root), "readonly": service["read_only"]}
-        spec["hostname"] = namespace
+        spec["hostname"] = service.get("hostname", namespace)
         spec["process"].update(
             terminal=False, user={"uid": uid, "gid": gid}, args=service.get("command", self.image["Cmd"]),
             env=self.image["Env"] + environment, capabilities={}, rlimits=[])
@@ -97,7 +102,7 @@ class Compose:
         if "mem_limit" in service:
             limit = bytes_of(service["mem_limit"])
             spec["linux"]["resources"]["memory"] = {"limit": limit}
-        mounts = [(str(self.directory / "hosts"), "/etc/hosts", True)]
+        mounts = self.name_files(name)
         for source, target, is_read_only in mounts + [mount_of(each) for each in service["volumes"]]:
             if not source.startswith("/"):
                 source = self.volume(source)
@@ -115,7 +120,7 @@ class Compose:
         self.addresses[name] = f"10.9.0.{number}"
         self.connect(namespace, self.addresses[name])
         self.publish_names()
-        self.write_bundle(self.services[name], self.directory / namespace, namespace)
+        self.write_bundle(name, self.directory / namespace, namespace)
         with open(self.directory / f"{name}.log", "a") as log:
             process = subprocess.Popen(["runc", "run", "--bundle", self.directory / namespace, namespace],
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -1,8 +1,11 @@
 #!/usr/bin/env bats
-# The container image and the compose file. runc runs the services that docker-compose reads from that file.
+# The container image, and the examples for Compose and Kubernetes. runc runs their containers.
 # bats file_tags=containers,heavy
 
 load setup
+
+# Each change of a pod waits for DNS.
+export BATS_TEST_TIMEOUT=1200
 
 setup_file() {
   ((EUID == 0)) || skip 'runc needs root'
@@ -20,4 +23,10 @@ run_scenario() {
 
 @test "a member with 256 MiB and a foreign user id stores more than that, and is not killed" {
   run_scenario limit_memory
+}
+
+@test "with lagging DNS, the Kubernetes example forms, grows, is replaced, and loses its founders' volumes" {
+  bash "$project/examples/kubernetes/make-keys"
+  unshare --net --mount /usr/bin/python3 "$BATS_TEST_DIRNAME/kubernetes_life.py" "$BATS_FILE_TMPDIR/image.tar" \
+    "$project/examples/kubernetes/kv.yaml"
 }

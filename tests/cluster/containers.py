@@ -5,12 +5,14 @@ usage: containers.py SCENARIO IMAGE COMPOSE_CONFIG
 import concurrent.futures
 import http.client
 import itertools
+import pathlib
 import socket
 import ssl
 import sys
 import threading
 
 import redis
+import yaml
 
 from compose_runner import Compose, wait_until
 
@@ -21,7 +23,8 @@ requests = {"redis": 0, "http": 0}
 
 def count_by_redis(compose):
     password = (compose.volume("redis-keys") / "password").read_text().strip()
-    client = redis.Redis(compose.addresses["redis"], password=password)
+    client = redis.Redis(compose.addresses["redis"], password=password, ssl=True, ssl_check_hostname=False,
+                         ssl_ca_certs=compose.volume("redis-keys") / "certificate.pem")
     while not stop.is_set():
         requests["redis"] += 1
         assert client.incr("visits") == requests["redis"]
@@ -74,6 +77,11 @@ def replace_members(compose):
     compose.up(["redis", "http"])
     status = compose.execute("kv2", "kv-wait --settled && kv-status && kv-get --keyspace redis visits")
     assert status.stdout.endswith(str(requests["redis"])), status
+    changes = "kv-access remove http && kv-access alter redis --role read"
+    assert compose.execute("kv1", changes).returncode == 0
+    clients = compose.execute("kv1", "kv-access list").stdout
+    compose.up(["redis", "http"])
+    assert compose.execute("kv1", "kv-access list").stdout == clients
     for name in requests:
         compose.stop(name)
 
@@ -91,5 +99,5 @@ def limit_memory(compose):
     compose.stop("kv1")
 
 
-with Compose(*sys.argv[2:]) as running:
+with Compose(sys.argv[2], yaml.safe_load(pathlib.Path(sys.argv[3]).read_text())["services"]) as running:
     globals()[sys.argv[1]](running)
