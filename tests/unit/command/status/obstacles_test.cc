@@ -227,6 +227,9 @@ TEST(Impairments, TheMemberBehindABadLinkIsNamedAndNotThoseThatItAccuses) {
 
 TEST(Impairments, NoOtherMemberCanStopWhileQuorumsWouldNeedALossyOne) {
   ClusterSurvey survey = sample_survey();
+  const Report keyspace =
+      Report::object().set("name", "default").set("n", 3).set("r", 2).set("w", 2);
+  survey.ring.set("keyspaces", Report::array().append(keyspace));
   const auto can_stop = [&](uint64_t member) {
     return lost_without(survey, status_of(survey)["members"], member).empty();
   };
