@@ -1,8 +1,7 @@
 #include "libkv/base/json_text.h"
 
-#include <cstdio>
-
 #include "libkv/base/base64.h"
+#include "libkv/base/hex.h"
 #include "libkv/base/utf8.h"
 
 namespace kv {
@@ -29,11 +28,8 @@ void append_escaped(std::string& out, char c) {
     case '\t':
       out += "\\t";
       return;
-    default: {
-      char text[8];
-      std::snprintf(text, sizeof text, "\\u%04x", static_cast<unsigned>(c));
-      out += text;
-    }
+    default:
+      out += "\\u" + hex_text(static_cast<uint8_t>(c), 4);
   }
 }
 

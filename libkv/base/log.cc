@@ -2,6 +2,8 @@
 
 #include <cstdio>
 
+#include "libkv/base/hex.h"
+
 namespace kv {
 
 namespace {
@@ -21,9 +23,7 @@ std::string quoted(std::string_view text) {
       out += '\\';
       out += c;
     } else if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) {
-      char escape[5];
-      std::snprintf(escape, sizeof escape, "\\x%02x", static_cast<unsigned>(c) & 0xffu);
-      out += escape;
+      out += hex_escape(c);
     } else {
       out += c;
     }

@@ -43,6 +43,11 @@ inline int64_t microseconds_of(Duration d) {
 inline double seconds_of(Duration d) {
   return std::chrono::duration<double>(d).count();
 }
+/// One step of an exponential back-off. If the bounds contradict each other, `most` holds.
+constexpr Duration doubled(Duration pause, Duration most, Duration least = {}) {
+  const Duration next = 2 * pause < least ? least : 2 * pause;
+  return next < most ? next : most;
+}
 /// A timeout for the system's calls. A negative one is zero.
 inline timespec timespec_of(Duration d) {
   if (d < Duration::zero()) return {};

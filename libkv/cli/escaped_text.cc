@@ -1,9 +1,10 @@
 #include "libkv/cli/escaped_text.h"
 
+#include "libkv/base/hex.h"
+
 namespace kv {
 
 void append_escaped(std::string& out, BytesView bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
     if (c == '\\') {
@@ -11,7 +12,7 @@ void append_escaped(std::string& out, BytesView bytes) {
     } else if (byte >= ' ' && byte < 0x7f) {
       out += c;
     } else {
-      out += {'\\', 'x', kDigits[byte >> 4], kDigits[byte & 15]};
+      out += hex_escape(c);
     }
   }
 }

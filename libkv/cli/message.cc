@@ -4,20 +4,13 @@
 
 #include <unistd.h>
 
+#include "libkv/base/hex.h"
 #include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {
 
 constexpr size_t kShownBytesMax = 200;
-
-void append_hex(std::string& out, char byte) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  const auto value = static_cast<unsigned char>(byte);
-  out += "\\x";
-  out += kDigits[value >> 4];
-  out += kDigits[value & 15];
-}
 
 bool is_control(char c) {
   const auto value = static_cast<unsigned char>(c);
@@ -38,7 +31,7 @@ size_t shown_length(std::string_view text) {
 void append_harmless(std::string& out, std::string_view text) {
   while (!text.empty()) {
     const size_t length = shown_length(text);
-    if (length == 0) append_hex(out, text[0]);
+    if (length == 0) out += hex_escape(text[0]);
     out.append(text.substr(0, length));
     text.remove_prefix(std::max<size_t>(length, 1));
   }
@@ -53,7 +46,7 @@ std::string printable(std::string_view text) {
   std::string out;
   for (char c : text) {
     if (is_control(c) || (!as_text && static_cast<unsigned char>(c) >= 0x80)) {
-      append_hex(out, c);
+      out += hex_escape(c);
     } else {
       out += c;
     }

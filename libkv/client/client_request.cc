@@ -459,7 +459,7 @@ void ClientRequest::try_again_later(Instant now, ClientActions* actions) {
   const auto jitter =
       static_cast<int64_t>(setting_.random->below(static_cast<uint64_t>(pause_.count()) / 2 + 1));
   due_ = now + pause_ / 2 + Duration(jitter);
-  pause_ = std::min(pause_ * 2, settings_.pause_max);
+  pause_ = doubled(pause_, settings_.pause_max);
   const Try& last = tries_.back();
   const bool is_failover = last.is_unsent || (round_begin_ == 0 && !last.met_overload);
   if (!is_failover && !setting_.router->retries().take())

@@ -133,7 +133,7 @@ bool CoordinatorLink::try_next_key() {
 
 tl::unexpected<Error> CoordinatorLink::failed(Error why) {
   close();
-  pause_ = std::clamp(pause_ * 2, kPauseMin, kPauseMax);
+  pause_ = doubled(pause_, kPauseMax, kPauseMin);
   pause_end_ = clock_.now() + pause_;
   why_ = why;
   return fail(std::move(why));

@@ -53,7 +53,7 @@ msg::GetRoutes probe_at(Instant now, bool with_ring) {
 }  // namespace
 
 void Router::Backoff::extend(Instant now, Duration pause_max) {
-  pause = std::min(std::max(2 * pause, kBackoffMin), pause_max);
+  pause = doubled(pause, pause_max, kBackoffMin);
   until = now + pause;
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <vector>
 
+#include "libkv/base/hex.h"
 #include "libkv/base/planted.h"
 #include "libkv/meta/meta_row.h"
 
@@ -15,14 +16,13 @@ constexpr uint64_t kApplicationId = 0x6b766d74;
 // A key as it can stand in a message: its printable bytes, others in hexadecimal, cut when long.
 std::string shown(BytesView key) {
   constexpr size_t kShownBytesMax = 48;
-  static const char* const digits = "0123456789abcdef";
   std::string out = "`";
   for (const char c : key.substr(0, kShownBytesMax)) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte >= ' ' && byte < 0x7f) {
       out += c;
     } else {
-      out += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
+      out += hex_escape(c);
     }
   }
   return out + (key.size() > kShownBytesMax ? "…`" : "`");

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/hex.h"
+
 namespace kv {
 
 namespace {
@@ -11,12 +13,7 @@ constexpr size_t kBirthDigits = 12;  // 48 bits.
 constexpr size_t kBirthDigitsShownMin = 2;
 
 std::string birth_digits(Actor actor) {
-  constexpr char kDigits[] = "0123456789abcdef";
-  std::string digits;
-  for (int shift = 44; shift >= 0; shift -= 4) {
-    digits.push_back(kDigits[actor.birth() >> shift & 0xf]);
-  }
-  return digits;
+  return hex_text(actor.birth(), kBirthDigits);
 }
 
 size_t common_prefix(const std::string& a, const std::string& b) {

@@ -296,8 +296,7 @@ void LocalTransport::broken(const PeerRef& peer) {
 }
 
 void LocalTransport::retry_later(Peer& peer) {
-  peer.pause =
-      std::clamp<Duration>(peer.pause * 2, options_.reconnect_first, options_.reconnect_max);
+  peer.pause = doubled(peer.pause, options_.reconnect_max, options_.reconnect_first);
   expect(peer, clock_.now() + peer.pause);
 }
 

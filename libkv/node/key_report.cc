@@ -1,10 +1,9 @@
 #include "libkv/node/key_report.h"
 
-#include <cinttypes>
-#include <cstdio>
 #include <string>
 #include <utility>
 
+#include "libkv/base/hex.h"
 #include "libkv/model/register.h"
 
 namespace kv {
@@ -39,9 +38,7 @@ Report report_of(const Sibling& sibling, WallTime now) {
 }
 
 std::string to_text(const PutId& put) {
-  char text[40];
-  std::snprintf(text, sizeof text, "%016" PRIx64 "/%" PRIu64, put.client, put.number);
-  return text;
+  return hex_text(put.client) + "/" + std::to_string(put.number);
 }
 
 std::string to_text(const Ballot& ballot) {

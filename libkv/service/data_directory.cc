@@ -1,20 +1,9 @@
 #include "libkv/service/data_directory.h"
 
-#include <charconv>
-
+#include "libkv/base/hex.h"
 #include "libkv/service/directory_identity.h"
 
 namespace kv {
-
-namespace {
-
-std::string to_hex(uint64_t value) {
-  char text[17];
-  const auto end = std::to_chars(text, text + sizeof text, value, 16);
-  return std::string(text, end.ptr);
-}
-
-}  // namespace
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::open(Environment& environment,
                                                            const std::string& path,
@@ -37,7 +26,7 @@ Status DataDirectory::read_identity(DaemonKind daemon, MemberNumber member, uint
     mark.put(kIdentityTable, "format", std::to_string(kDirectoryFormat));
     mark.put(kIdentityTable, "daemon", to_string(daemon));
     mark.put(kIdentityTable, "member", std::to_string(member));
-    mark.put(kIdentityTable, "store", to_hex(store_id_));
+    mark.put(kIdentityTable, "store", hex_text(store_id_));
     return meta_->commit(mark);
   }
   const DirectoryIdentity& identity = **found;
@@ -59,7 +48,7 @@ Status DataDirectory::read_identity(DaemonKind daemon, MemberNumber member, uint
 
 Status DataDirectory::renew_store_id(uint64_t store_id, MetaTransaction also) {
   const uint64_t renewed = store_id == 0 ? 1 : store_id;
-  also.put(kIdentityTable, "store", to_hex(renewed));
+  also.put(kIdentityTable, "store", hex_text(renewed));
   KV_TRY(meta_->commit(also));
   store_id_ = renewed;
   return {};

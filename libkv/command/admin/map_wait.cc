@@ -25,7 +25,7 @@ void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& message
   Duration patience = 500ms;
   std::vector<std::string> reasons;
   Instant reasons_hold_until{};
-  for (Duration pause = 2ms;; pause = std::min(2 * pause, kPauseMax)) {
+  for (Duration pause = 2ms;; pause = doubled(pause, kPauseMax)) {
     const Instant asked = clock.now();
     std::vector<std::string> found = ask(patience);
     if (found.empty()) return;
@@ -40,7 +40,7 @@ void ask_until_none_lags(Clock& clock, Duration timeout, const Messages& message
       return;
     }
     // A link may be slow.
-    if (is_slow) patience = std::max(patience, std::min(2 * patience, deadline - now));
+    if (is_slow) patience = std::max(patience, doubled(patience, deadline - now));
     sleep(pause);
   }
 }

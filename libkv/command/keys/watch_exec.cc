@@ -65,7 +65,7 @@ Result<bool> WatchExec::run_if_due(bool is_quiet) {
   const Status ran =
       options_.command ? run_shell(*options_.command, "the command", input) : Status();
   if (!ran && options_.retry) {
-    retry_pause_ = std::clamp(2 * retry_pause_, kRetryPauseMin, kRetryPauseMax);
+    retry_pause_ = doubled(retry_pause_, kRetryPauseMax, kRetryPauseMin);
     retry_at_ = clock_.now() + retry_pause_;
     messages_.say(ran.error().what + "; it runs again in " + format_duration(retry_pause_));
     return false;

@@ -110,7 +110,7 @@ class LockCommand {
                               : Instant::max();
     bool has_warned = options_.quiet;
     Status before;
-    for (Duration pause = 10ms;; pause = std::min<Duration>(2 * pause, 500ms)) {
+    for (Duration pause = 10ms;; pause = doubled(pause, 500ms)) {
       const bool is_short = limit - now() < kAttemptTime;
       // A failed attempt may have taken the lock, which nobody else could then use.
       const bool may_hold = !before && before.error().kind != ErrorKind::conflict;

@@ -1,10 +1,10 @@
 #include "libkv/command/status/explanation.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <vector>
 
+#include "libkv/base/hex.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
@@ -39,12 +39,6 @@ std::string usual_version(const Report& told) {
   return usual;
 }
 
-std::string hexadecimal(uint64_t value) {
-  char text[20];
-  std::snprintf(text, sizeof(text), "%016llx", static_cast<unsigned long long>(value));
-  return text;
-}
-
 std::string time_at(const Report& report, std::string_view name) {
   return time_text(wall_time_of(static_cast<int64_t>(number_at(report, {name}))));
 }
@@ -75,7 +69,7 @@ std::vector<std::string> row_of(const std::string& member, const std::string& ro
           role,
           found_text(replica),
           shown_at(replica, {"leaf"}),
-          has ? hexadecimal(number_at(replica, {"record", "digest"})) : "-",
+          has ? hex_text(number_at(replica, {"record", "digest"})) : "-",
           std::to_string(elements_at(replica, {"record", "siblings"}).size()),
           has ? without_spaces(shown_at(replica, {"record", "context"})) : "-",
           note.empty() ? "-" : note};
@@ -166,8 +160,8 @@ std::string explanation_text(const std::string& key, const Report& explained) {
          shown_at(explained, {"epoch"}) + "\n";
   if (explained.find("group") != nullptr)
     out += "group " + printable(text_at(explained, {"group"})) + " token " +
-           hexadecimal(number_at(explained, {"group_token"})) + "\n";
-  out += "token " + hexadecimal(number_at(explained, {"token"})) + " partition " +
+           hex_text(number_at(explained, {"group_token"})) + "\n";
+  out += "token " + hex_text(number_at(explained, {"token"})) + " partition " +
          shown_at(explained, {"partition"}) + " slots " +
          numbers(elements_at(explained, {"slots"})) + " fallbacks " +
          numbers(elements_at(explained, {"fallbacks"})) + "\n\n";

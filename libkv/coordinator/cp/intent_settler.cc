@@ -93,7 +93,7 @@ void IntentSettler::on_primary(const SharedIntent& found, const Moment& at, Step
     const bool skips_abort = intent_->others.empty() && KV_PLANTED(txn_drop_without_abort);
     return enter(skips_abort ? Phase::dropping : Phase::aborting, at, actions);
   }
-  poll_interval_ = std::min(2 * poll_interval_, kPrimaryPollMax);
+  poll_interval_ = doubled(poll_interval_, kPrimaryPollMax);
   actions->wake_at = std::min(at.now + poll_interval_, patient_until_);
 }
 

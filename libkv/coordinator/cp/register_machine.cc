@@ -493,7 +493,7 @@ void RegisterMachine::try_again(const Step& step) {
   if (answers_.purge_epoch() > plan_->epoch()) step.out.replan = answers_.purge_epoch();
   const auto jitter = random_.below(static_cast<uint64_t>(pause_.count()) + 1);
   due_ = step.now() + pause_ / 2 + Duration(static_cast<int64_t>(jitter));
-  pause_ = std::min(pause_ * 2, settings_.pause_max);
+  pause_ = doubled(pause_, settings_.pause_max);
 }
 
 // Events.

@@ -284,7 +284,7 @@ void TransactionDriver::pause(const Moment& at, StepActions* actions) {
   phase_ = Phase::pausing;
   const auto jitter = static_cast<int64_t>(random_.below(static_cast<uint64_t>(pause_.count())));
   actions->wake_at = std::min(at.now + pause_ / 2 + Duration(jitter), commit_deadline_);
-  pause_ = std::min(2 * pause_, kAttemptPauseMax);
+  pause_ = doubled(pause_, kAttemptPauseMax);
 }
 
 // Committing.
@@ -321,7 +321,7 @@ void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
   ++conflicts_;
   commits_in_doubt_ = 0;
   obstacle_ = "it held its locks for so long that other requests aborted it";
-  intent_.patience = std::min(2 * intent_.patience, limits::patience_max);
+  intent_.patience = doubled(intent_.patience, limits::patience_max);
   actions->release = std::exchange(held_, {});
   pause(at, actions);
 }

@@ -71,8 +71,7 @@ void Routing::note_timeout(Opinion& opinion, Instant now) const {
   // Requests that were under way together time out together: they are one observation.
   if (now < opinion.back_off_until) return;
   if (++opinion.timeouts < settings_.timeouts_to_back_off) return;
-  opinion.back_off =
-      std::clamp(opinion.back_off * 2, settings_.back_off_min, settings_.back_off_max);
+  opinion.back_off = doubled(opinion.back_off, settings_.back_off_max, settings_.back_off_min);
   opinion.back_off_until = now + opinion.back_off;
 }
 

@@ -1,9 +1,7 @@
 #include "libkv/gateway/http/key_requests.h"
 
-#include <cinttypes>
-#include <cstdio>
-
 #include "libkv/base/hash.h"
+#include "libkv/base/hex.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/codec/context_codec.h"
 #include "libkv/command/answers.h"
@@ -22,10 +20,7 @@ constexpr Version kNoSuchVersion{UINT64_MAX, UINT64_MAX};
 
 std::string entity_tag(bool has_version, const std::string& context, BytesView value) {
   const Hash128 hash = hash128(value);
-  char digits[33];
-  static_cast<void>(
-      std::snprintf(digits, sizeof digits, "%016" PRIx64 "%016" PRIx64, hash.high, hash.low));
-  return '"' + (has_version ? context + "." : "") + digits + '"';
+  return '"' + (has_version ? context + "." : "") + hex_text(hash.high) + hex_text(hash.low) + '"';
 }
 
 /// Quotes are optional, because shells tend to eat them.

@@ -136,7 +136,7 @@ bool Mover::has_refills() const {
 }
 
 void Mover::lengthen_pause(Instant now) {
-  pause_ = std::clamp(pause_ * 2, settings_.pause_min, settings_.pause_max);
+  pause_ = doubled(pause_, settings_.pause_max, settings_.pause_min);
   partly_at_ = now + pause_;
 }
 

@@ -205,8 +205,7 @@ void Compactor::note_failure(const Compaction& ended) {
     no_room_.reset();
   }
   if (!ended.input_failed() || !ended.unreadable().empty()) return;
-  pause_ = std::clamp<Duration>(2 * pause_, limits::disk_full_retry_interval,
-                                limits::unreadable_retry_interval);
+  pause_ = doubled(pause_, limits::unreadable_retry_interval, limits::disk_full_retry_interval);
   paused_until_ = environment_.clock.now() + pause_;
 }
 
@@ -236,8 +235,8 @@ void Compactor::note_no_room(const Error& error, const Compaction& ended) {
     return;
   }
   const Duration before = no_room_ ? no_room_->asks_for : Duration{};
-  const Duration asks_for = std::clamp<Duration>(2 * before, limits::merge_asks_for_room_first,
-                                                 limits::merge_asks_for_room_max);
+  const Duration asks_for =
+      doubled(before, limits::merge_asks_for_room_max, limits::merge_asks_for_room_first);
   // Who asks is told of the disk's room, and not of a quota's: there only trying helps.
   const bool is_misled =
       (no_room_ && no_room_->is_misled) || (ended.plan().asks_for_room && !ended.asked_in_vain());

@@ -1,9 +1,9 @@
 #include "libkv/storage/levels/manifest.h"
 
-#include <cstdio>
 #include <cstdlib>
 
 #include "libkv/base/byte_coding.h"
+#include "libkv/base/hex.h"
 #include "libkv/base/planted.h"
 #include "libkv/meta/decimal_row.h"
 #include "libkv/storage/durable_row.h"
@@ -22,9 +22,7 @@ const std::string kLogCuts = "log_cuts";
 
 /// Of a table by its number, of a drop by its sequence.
 std::string row_key(uint64_t number) {
-  char key[24];
-  std::snprintf(key, sizeof(key), "%016llx", static_cast<unsigned long long>(number));
-  return key;
+  return hex_text(number);
 }
 
 }  // namespace

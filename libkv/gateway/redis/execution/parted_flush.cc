@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libkv/base/hash.h"
+#include "libkv/base/hex.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 
@@ -32,14 +33,8 @@ PartedFlushes::OnEnd unless_failed(PartedFlushes::OnEnd done, std::function<void
   };
 }
 
-std::string low_digits(uint64_t number, size_t count) {
-  std::string digits(count, '0');
-  for (; count > 0; number /= 16) digits[--count] = "0123456789abcdef"[number % 16];
-  return digits;
-}
-
 std::string digest_of(const std::string& tag) {
-  return low_digits(hash64(tag), kDigestDigits);
+  return hex_text(hash64(tag), kDigestDigits);
 }
 
 std::string id_of(const FlushList& list) {
@@ -79,7 +74,7 @@ FlushList list_of_mark(const std::string& mark, BytesView value) {
 }  // namespace
 
 FlushList PartedFlushes::new_list(Random& random) {
-  return {std::string(kFlushKeyPrefix) + low_digits(random.next(), kIdDigits)};
+  return {std::string(kFlushKeyPrefix) + hex_text(random.next(), kIdDigits)};
 }
 
 void PartedFlushes::run_command(const std::string& keyspace, Arguments arguments, OnEnd done,
