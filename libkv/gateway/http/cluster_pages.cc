@@ -46,8 +46,8 @@ ClusterPages::ClusterPages(const GatewayProcess& process,
       explain_client_(process.make_client()) {}
 
 void ClusterPages::attach_to(HttpServer& server) {
-  for (BlockingCalls* calls : {&surveys_, &explains_})
-    server.also_wait_for(calls->descriptor(), [calls] { calls->complete(); });
+  for (ThreadExecutor* executor : {&surveys_, &explains_})
+    server.also_wait_for(executor->completion_fd(), [executor] { executor->run_completions(); });
 }
 
 std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& client, Clock& clock,
@@ -88,7 +88,7 @@ void ClusterPages::serve(const Route& route, std::shared_ptr<HttpExchange> excha
   waiting_.push_back(std::move(waiting));
   if (route.kind == Route::Kind::health)
     next_wake_ = std::min(next_wake_, clock_.now() + kHealthPatience);
-  if (surveys_.pending() == 0) begin_survey();
+  if (surveys_.queued() == 0) begin_survey();
 }
 
 void ClusterPages::advance() {
@@ -109,20 +109,24 @@ bool ClusterPages::can_answer(const Waiting& waiting) const {
 void ClusterPages::begin_survey() {
   const bool with_details = std::ranges::any_of(
       waiting_, [](const Waiting& each) { return each.kind != Route::Kind::health; });
-  surveys_.start([this, with_details] {
-    return [this, pages = make_pages(*survey_client_, clock_, timeout_, with_details)] {
-      pages_ = pages;
-      next_wake_ = Instant::max();
-      for (Waiting& waiting : std::exchange(waiting_, {})) {
-        if (pages->has_details || waiting.kind == Route::Kind::health) {
-          answer(waiting);
-        } else {
-          waiting_.push_back(std::move(waiting));
-        }
-      }
-      if (!waiting_.empty()) begin_survey();
-    };
-  });
+  const auto pages = std::make_shared<std::shared_ptr<const Pages>>();
+  surveys_.run(
+      Lane::read,
+      [=, this] { *pages = make_pages(*survey_client_, clock_, timeout_, with_details); },
+      [this, pages] { end_survey(*pages); });
+}
+
+void ClusterPages::end_survey(std::shared_ptr<const Pages> pages) {
+  pages_ = std::move(pages);
+  next_wake_ = Instant::max();
+  for (Waiting& waiting : std::exchange(waiting_, {})) {
+    if (pages_->has_details || waiting.kind == Route::Kind::health) {
+      answer(waiting);
+    } else {
+      waiting_.push_back(std::move(waiting));
+    }
+  }
+  if (!waiting_.empty()) begin_survey();
 }
 
 void ClusterPages::answer(const Waiting& waiting) const {
@@ -142,20 +146,23 @@ void ClusterPages::answer(const Waiting& waiting) const {
 }
 
 void ClusterPages::explain(const Route& route, std::shared_ptr<HttpExchange> exchange) {
-  if (explains_.pending() >= kExplainsWaitingMax)
+  if (explains_.queued() >= kExplainsWaitingMax)
     return exchange->respond(error_response({ErrorKind::busy, "too many lookups are waiting"}));
-  explains_.start([this, route, exchange = std::move(exchange)] {
+  const auto response = std::make_shared<HttpResponse>();
+  const auto ask = [this, route, response] {
     const std::string key = route.key.value_or("");
     Result<Informed> told =
         ask_first(*explain_client_, clock_, "explain",
                   Report::object().set("keyspace", route.keyspace).set("key", key), timeout_);
     if (!told && told.error().kind == ErrorKind::not_found)
       told = fail(missing_keyspace(route.keyspace));
-    HttpResponse response = told ? text_response(200, "") : error_response(told.error());
+    *response = told ? text_response(200, "") : error_response(told.error());
     if (told)
-      response.body =
+      response->body =
           SharedBytes(explanation_text(printable(key), with_differences(std::move(told->report))));
-    return [exchange, response] { exchange->respond(uncached(response)); };
+  };
+  explains_.run(Lane::read, ask, [exchange = std::move(exchange), response] {
+    exchange->respond(uncached(*response));
   });
 }
 

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/base/thread_executor.h"
 #include "libkv/command/status/metrics_page.h"
 #include "libkv/gateway/gateway_process.h"
-#include "libkv/gateway/http/blocking_calls.h"
 #include "libkv/gateway/http/route.h"
 #include "libkv/gateway/http_server.h"
 
@@ -41,6 +41,7 @@ class ClusterPages {
                                                  bool with_details);
   bool can_answer(const Waiting& waiting) const;
   void begin_survey();
+  void end_survey(std::shared_ptr<const Pages> pages);
   void answer(const Waiting& waiting) const;
   void explain(const Route& route, std::shared_ptr<HttpExchange> exchange);
 
@@ -51,7 +52,8 @@ class ClusterPages {
   std::shared_ptr<const Pages> pages_;
   std::vector<Waiting> waiting_;
   Instant next_wake_ = Instant::max();
-  BlockingCalls surveys_, explains_;  // Last: their threads use what is above.
+  // These come last, because their threads use the members above.
+  ThreadExecutor surveys_{{.read_threads = 1}}, explains_{{.read_threads = 1}};
 };
 
 }  // namespace kv::http
