@@ -26,15 +26,10 @@ std::string row(const kv::Setting& setting, const kv::SettingValue* value) {
 }
 
 std::string json_row(const kv::Setting& setting, const kv::SettingValue* value) {
-  std::string line = "{\"name\":";
-  kv::append_json_string(line, setting.full_name());
-  if (value != nullptr) {
-    line += ",\"value\":";
-    kv::append_json_string(line, shown(setting, *value));
-    line += ",\"from\":";
-    kv::append_json_string(line, value->origin);
-  }
-  return line + "}\n";
+  kv::JsonLine line;
+  line.text("name", setting.full_name());
+  if (value != nullptr) line.text("value", shown(setting, *value)).text("from", value->origin);
+  return line.line();
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "libkv/base/json_text.h"
 #include "libkv/base/limits.h"
 #include "libkv/cli/options.h"
+#include "libkv/codec/report_codec.h"
 #include "libkv/command/admin/repair_command.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
@@ -27,17 +28,16 @@ kv::Result<kv::Report> explain(kv::Session& session, const std::string& key) {
 
 // The key first, in the spelling that brings any bytes back.
 std::string json_of(const std::string& key, const kv::Report& explained) {
-  std::string line = "{";
-  kv::append_json_bytes(line, "key", key);
-  kv::Report rest = kv::Report::object();
+  kv::JsonLine line;
+  line.bytes("key", key);
+  if (const kv::Report* group = explained.find("group"))
+    line.bytes("group", group->as_text().value_or(""));
   for (const auto& [name, value] : explained.members()) {
-    if (name == "group") {
-      kv::append_json_bytes(line += ',', "group", value.as_text().value_or(""));
-    } else {
-      rest.set(name, value);
-    }
+    std::string text;
+    kv::to_json(value, &text);
+    if (name != "group") line.json(name, text);
   }
-  return line + "," + kv::json_line(rest).substr(1);
+  return line.line();
 }
 
 }  // namespace

@@ -66,16 +66,31 @@ void append_json_string(std::string& out, BytesView text) {
   out += '"';
 }
 
-void append_json_bytes(std::string& out, std::string_view name, BytesView bytes) {
-  out.append("\"").append(name);
-  if (is_utf8(bytes)) {
-    out += "\":\"";
-    append_utf8(out, bytes);
+JsonLine& JsonLine::json(std::string_view name, std::string_view value) {
+  text_ += text_.empty() ? '{' : ',';
+  append_json_string(text_, name);
+  text_.append(":").append(value);
+  return *this;
+}
+
+JsonLine& JsonLine::text(std::string_view name, BytesView value) {
+  append_json_string(json(name, "").text_, value);
+  return *this;
+}
+
+JsonLine& JsonLine::bytes(std::string_view name, BytesView value) {
+  if (is_utf8(value)) {
+    append_utf8(json(name, "\"").text_, value);
   } else {
-    out += "_b64\":\"";
-    append_base64(out, bytes);
+    append_base64(json(std::string(name) + "_b64", "\"").text_, value);
   }
-  out += '"';
+  text_ += '"';
+  return *this;
+}
+
+JsonLine& JsonLine::append(const JsonLine& other) {
+  if (!other.text_.empty()) text_.append(text_.empty() ? "{" : ",").append(other.text_, 1);
+  return *this;
 }
 
 }  // namespace kv

@@ -356,16 +356,14 @@ class CsvReader final : public RecordReader {
         !std::exchange(has_short_row_, true))
       warn(row_, "lacks cells at its end; such rows are loaded if they have the key and the value");
     row_.cells.resize(width_);
-    object_.clear();
-    for (size_t i = 0; !value_column_ && i < width_; ++i) {
-      if (i == key_column_) continue;
-      append_json_string(object_.append(object_.empty() ? "{" : ","), names_[i]);
-      append_json_string(object_.append(":"), row_.cells[i]);
-    }
+    JsonLine object(std::move(object_));
+    for (size_t i = 0; !value_column_ && i < width_; ++i)
+      if (i != key_column_) object.text(names_[i], row_.cells[i]);
+    object_ = object.object();
     const std::string& cell = row_.cells[key_column_];
     // An empty cell must not become a key that is only the prefix.
     key_ = cell.empty() ? "" : options_.csv.key_prefix.value_or("") + cell;
-    const KeyValue record{key_, value_column_ ? row_.cells[*value_column_] : object_.append("}")};
+    const KeyValue record{key_, value_column_ ? row_.cells[*value_column_] : object_};
     KV_TRY(check_limits(record, options_.limits));
     if (recent_keys_.add(key_) && ++repeated_keys_ == 1)
       warn(row_, "has the key of an earlier row, " + printable(key_) +

@@ -7,7 +7,6 @@ room_sources += files(
   'escaped_text.cc',
   'exit_code.cc',
   'field_scanner.cc',
-  'json_line.cc',
   'json_record.cc',
   'message.cc',
   'output.cc',

@@ -344,12 +344,6 @@ class JsonLinesReader final : public LineReader {
   bool has_warned_ = false, has_seen_record_ = false;
 };
 
-std::string start_of_reject(uint64_t place, const std::string& reason) {
-  std::string line = "{\"record\":" + std::to_string(place) + ",\"reason\":";
-  append_json_string(line, reason);
-  return line + ',';
-}
-
 }  // namespace
 
 Status check_limits(const KeyValue& record, const RecordLimits& limits) {
@@ -382,32 +376,21 @@ std::unique_ptr<RecordReader> make_record_reader(ByteSource& source, const Reade
 }
 
 std::string rejects_line(const BadRecord& bad) {
-  std::string line = start_of_reject(bad.place, bad.reason);
-  append_json_bytes(line, "raw", bad.raw);
-  if (bad.raw_is_cut) line += ",\"cut\":true";
-  return line + "}\n";
+  JsonLine line;
+  line.number("record", bad.place).text("reason", bad.reason).bytes("raw", bad.raw);
+  if (bad.raw_is_cut) line.flag("cut", true);
+  return line.line();
 }
 
 std::string rejects_line(const RefusedRecord& refused) {
-  std::string line = start_of_reject(refused.place, refused.reason);
-  append_json_bytes(line, "key", refused.record.key);
-  if (!refused.keys_only) {
-    line += ',';
-    append_json_bytes(line, "value", refused.record.value);
-  }
-  if (refused.record.context) {
-    line += ",\"context\":";
-    append_json_string(line, *refused.record.context);
-  }
-  if (refused.record.ttl) {
-    line += ",\"ttl\":";
-    append_json_string(line, *refused.record.ttl);
-  }
-  if (refused.record.expiry) {
-    line += ",\"expiry\":";
-    append_json_string(line, *refused.record.expiry);
-  }
-  return line + "}\n";
+  const KeyValue& record = refused.record;
+  JsonLine line;
+  line.number("record", refused.place).text("reason", refused.reason).bytes("key", record.key);
+  if (!refused.keys_only) line.bytes("value", record.value);
+  if (record.context) line.text("context", *record.context);
+  if (record.ttl) line.text("ttl", *record.ttl);
+  if (record.expiry) line.text("expiry", *record.expiry);
+  return line.line();
 }
 
 }  // namespace kv

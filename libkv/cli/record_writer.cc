@@ -51,20 +51,13 @@ void append_tsv_record(std::string& out, const KeyValue& record, bool keys_only)
   out += '\n';
 }
 
-void append_json_record(std::string& out, const KeyValue& record, std::string_view more_members,
-                        bool keys_only) {
-  out += '{';
-  append_json_bytes(out, "key", record.key);
-  if (!keys_only) {
-    out += ',';
-    append_json_bytes(out, "value", record.value);
-  }
-  if (record.context) {
-    out += ",\"context\":";
-    append_json_string(out, *record.context);
-  }
-  if (!more_members.empty()) out.append(",").append(more_members);
-  out += "}\n";
+void set_json_record(std::string& out, const KeyValue& record, const JsonLine& more_members,
+                     bool keys_only) {
+  JsonLine line(std::move(out));
+  line.bytes("key", record.key);
+  if (!keys_only) line.bytes("value", record.value);
+  if (record.context) line.text("context", *record.context);
+  out = line.append(more_members).line();
 }
 
 }  // namespace
@@ -93,7 +86,7 @@ Status RecordWriter::append_csv(const KeyValue& record) {
   return {};
 }
 
-Status RecordWriter::compose(const KeyValue& record, std::string_view more_members) {
+Status RecordWriter::compose(const KeyValue& record, const JsonLine& more_members) {
   text_.clear();
   switch (format_) {
     case RecordFormat::nul:
@@ -106,14 +99,13 @@ Status RecordWriter::compose(const KeyValue& record, std::string_view more_membe
       append_tsv_record(text_, record, keys_only_);
       return {};
     case RecordFormat::json_lines:
-      append_json_record(text_, record, more_members, keys_only_);
+      set_json_record(text_, record, more_members, keys_only_);
       return {};
   }
   return {};
 }
 
-Status RecordWriter::write_about(BytesView key, std::string_view columns,
-                                 std::string_view members) {
+Status RecordWriter::write_about(BytesView key, std::string_view columns, const JsonLine& members) {
   KV_ASSERT(format_ == RecordFormat::tsv || format_ == RecordFormat::json_lines);
   if (format_ == RecordFormat::json_lines) return write({.key = key, .value = {}}, members);
   text_.clear();
@@ -122,17 +114,13 @@ Status RecordWriter::write_about(BytesView key, std::string_view columns,
   return sink_.write(text_);
 }
 
-Status RecordWriter::write_without_value(BytesView key, std::string_view more_members) {
+Status RecordWriter::write_without_value(BytesView key, const JsonLine& more_members) {
   text_.clear();
   if (format_ == RecordFormat::tsv) {
     append_tsv_key(text_, key);
     text_.append("\t").append(kNoTsvValue).append("\n");
   } else if (format_ == RecordFormat::json_lines) {
-    text_ += '{';
-    append_json_bytes(text_, "key", key);
-    text_ += ",\"value\":null";
-    if (!more_members.empty()) text_.append(",").append(more_members);
-    text_ += "}\n";
+    text_ = JsonLine().bytes("key", key).null("value").append(more_members).line();
   } else if (format_ == RecordFormat::csv && is_utf8(key)) {
     append_csv_cell(text_, key);
     text_ += "\r\n";
@@ -159,7 +147,7 @@ Status RecordWriter::finish() {
   return {};
 }
 
-Status RecordWriter::write(const KeyValue& record, std::string_view more_members) {
+Status RecordWriter::write(const KeyValue& record, const JsonLine& more_members) {
   KV_TRY(compose(record, more_members));
   return sink_.write(text_);
 }

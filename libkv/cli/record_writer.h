@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "libkv/base/json_text.h"
 #include "libkv/base/result.h"
 #include "libkv/cli/output.h"
 #include "libkv/cli/record.h"
@@ -30,9 +31,8 @@ class RecordWriter {
 
   /// invalid, with nothing written, if the format cannot hold the record: a NUL in `nul`; in
   /// `lines` a newline, or what a reader of lines drops. The error says which format can.
-  /// `more_members` goes into the object of json_lines as it is (`"timestamp":"…","size":3`) and
-  /// nowhere else.
-  Status write(const KeyValue& record, std::string_view more_members = {});
+  /// Only json_lines shows `more_members`.
+  Status write(const KeyValue& record, const JsonLine& more_members = {});
 
   /// Writes a header. With `columns`, each value must be a JSON object, and these members of it are
   /// written in its place. REQUIRES: the format is csv, and nothing is written yet.
@@ -43,17 +43,17 @@ class RecordWriter {
 
   /// Writes facts about a key in place of its value: `columns` after it in tsv, `members` in its
   /// object in json_lines. REQUIRES: one of these formats.
-  Status write_about(BytesView key, std::string_view columns, std::string_view members);
+  Status write_about(BytesView key, std::string_view columns, const JsonLine& members);
 
   /// For a key whose value cannot be shown. `more_members` as above.
-  Status write_without_value(BytesView key, std::string_view more_members = {});
+  Status write_without_value(BytesView key, const JsonLine& more_members = {});
   /// A record is missing in the output, and finish() will say so.
   void miss() { is_whole_ = false; }
   /// The last call.
   Status finish();
 
  private:
-  Status compose(const KeyValue& record, std::string_view more_members);
+  Status compose(const KeyValue& record, const JsonLine& more_members);
 
   Status append_csv(const KeyValue& record);
 

@@ -34,15 +34,13 @@ void append_array(const Report& report, std::string* out) {
 }
 
 void append_object(const Report& report, std::string* out) {
-  char separator = '{';
+  JsonLine object;
   for (const auto& [name, value] : report.members()) {
-    out->push_back(separator);
-    append_json_string(*out, name);
-    out->push_back(':');
-    to_json(value, out);
-    separator = ',';
+    std::string text;
+    to_json(value, &text);
+    object.json(name, text);
   }
-  *out += report.members().empty() ? "{}" : "}";
+  *out += object.object();
 }
 
 }  // namespace

@@ -2,8 +2,8 @@
 
 #include <sys/stat.h>
 
+#include "libkv/base/json_text.h"
 #include "libkv/cli/escaped_text.h"
-#include "libkv/cli/json_line.h"
 
 namespace kv {
 

@@ -1,10 +1,10 @@
 #include "libkv/inspect/fsck_command.h"
 
+#include "libkv/base/json_text.h"
 #include "libkv/base/log.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/thread_executor.h"
 #include "libkv/cli/escaped_text.h"
-#include "libkv/cli/json_line.h"
 #include "libkv/cli/output.h"
 #include "libkv/inspect/directory_check.h"
 #include "libkv/inspect/file_outcome.h"

@@ -2,8 +2,8 @@
 
 #include <vector>
 
+#include "libkv/base/json_text.h"
 #include "libkv/cli/escaped_text.h"
-#include "libkv/cli/json_line.h"
 #include "libkv/storage/range_drops.h"
 #include "libkv/storage/write_batch.h"
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "libkv/cli/json_line.h"
+#include "libkv/base/json_text.h"
 #include "libkv/storage/table/table_walk.h"
 
 namespace kv {

@@ -6,6 +6,7 @@
 #include <set>
 #include <thread>
 
+#include "libkv/base/json_text.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
@@ -383,9 +384,12 @@ std::string shown(const ClusterMap& map) {
 }
 
 std::string shown_as_json(const ClusterMap& map) {
-  return "{\"cluster\":\"" + map.cluster.to_hex() + "\",\"epoch\":" + std::to_string(map.epoch) +
-         ",\"members\":" + std::to_string(map.members.size()) +
-         ",\"partitions\":" + std::to_string(map.partitions()) + "}\n";
+  return JsonLine()
+      .text("cluster", map.cluster.to_hex())
+      .number("epoch", map.epoch)
+      .number("members", map.members.size())
+      .number("partitions", map.partitions())
+      .line();
 }
 
 }  // namespace

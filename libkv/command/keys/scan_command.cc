@@ -108,8 +108,8 @@ Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
                                  options.json_lines && options.siblings};
   const Status shown = show(key, found.record, show_options, writer);
   if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
-  KV_TRY(writer.write_without_value(
-      key, "\"siblings\":" + std::to_string(found.record.siblings.size())));
+  KV_TRY(
+      writer.write_without_value(key, JsonLine().number("siblings", found.record.siblings.size())));
   const bool has_siblings = shown.error().kind == ErrorKind::conflict;
   return has_siblings && !options.json_lines ? fail(refuse_siblings(found, options)) : shown;
 }

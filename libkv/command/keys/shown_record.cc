@@ -11,22 +11,21 @@ namespace kv {
 
 namespace {
 
-std::string more_members(const Sibling& sibling, const ShowOptions& options) {
-  std::string text;
+JsonLine more_members(const Sibling& sibling, const ShowOptions& options) {
+  JsonLine members;
   if (options.siblings) {
     CausalContext dot;
     dot.see(sibling.dot);
     std::string shown = to_string(dot);
     // `[s1:2]`: the brackets are a context's.
-    text += "\"dot\":\"" + shown.substr(1, shown.size() - 2) + "\"";
+    members.text("dot", shown.substr(1, shown.size() - 2));
   }
   if (options.meta) {
-    if (!text.empty()) text += ',';
-    text += "\"timestamp\":\"" + time_text(sibling.timestamp) + "\",\"expiry\":";
-    text += sibling.expiry ? "\"" + time_text(*sibling.expiry) + "\"" : "null";
-    text += ",\"size\":" + std::to_string(sibling.value.size());
+    members.text("timestamp", time_text(sibling.timestamp));
+    sibling.expiry ? members.text("expiry", time_text(*sibling.expiry)) : members.null("expiry");
+    members.number("size", sibling.value.size());
   }
-  return text;
+  return members;
 }
 
 }  // namespace
@@ -59,10 +58,12 @@ Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer) {
   const std::string siblings = std::to_string(outlined.siblings.size());
   const std::string expires = expiry ? time_text(*expiry) : "";
   const std::string changed = time_text(outlined.newest_timestamp());
+  JsonLine members;
+  members.json("size", size);
+  expiry ? members.text("expiry", expires) : members.null("expiry");
   return writer.write_about(
       key, size + '\t' + (expiry ? expires : "-") + '\t' + changed + '\t' + siblings,
-      "\"size\":" + size + ",\"expiry\":" + (expiry ? '"' + expires + '"' : "null") +
-          ",\"timestamp\":\"" + changed + "\",\"siblings\":" + siblings);
+      members.text("timestamp", changed).json("siblings", siblings));
 }
 
 }  // namespace kv

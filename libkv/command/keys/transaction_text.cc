@@ -6,7 +6,6 @@
 #include "libkv/base/base64.h"
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
-#include "libkv/cli/json_line.h"
 #include "libkv/cli/json_record.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/text_source.h"
@@ -188,7 +187,7 @@ Error error_of_transaction(const msg::PutDone& done) {
 }
 
 Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot) {
-  std::string object;
+  JsonLine object;
   for (const msg::KeyRecord& row : snapshot) {
     const auto& siblings = row.record.siblings;
     const BytesView value = siblings.empty() ? BytesView() : siblings[0].value.view();
@@ -197,12 +196,9 @@ Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot
           ErrorKind::invalid,
           printable(row.key.view()) +
               ": the key or its value is not UTF-8, so a filter cannot read it: use --jsonl");
-    object += object.empty() ? '{' : ',';
-    append_json_string(object, row.key.view());
-    object += siblings.empty() ? ":null" : ":";
-    if (!siblings.empty()) append_json_string(object, value);
+    siblings.empty() ? object.null(row.key.view()) : object.text(row.key.view(), value);
   }
-  return object + "}\n";
+  return object.line();
 }
 
 Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,

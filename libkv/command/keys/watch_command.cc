@@ -7,7 +7,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "libkv/cli/json_line.h"
+#include "libkv/base/json_text.h"
 #include "libkv/cli/output.h"
 #include "libkv/client/watcher.h"
 #include "libkv/command/answers.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/cli/json_line.h"
+#include "libkv/base/json_text.h"
 #include "libkv/client/watcher.h"
 #include "libkv/command/answers.h"
 #include "libkv/command/keys/scan_command.h"

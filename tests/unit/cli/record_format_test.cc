@@ -59,7 +59,7 @@ std::string write(RecordFormat format, const std::vector<Owned>& records, bool k
   for (const auto& owned : records) {
     KeyValue record{.key = owned.key, .value = owned.value};
     if (owned.context) record.context = *owned.context;
-    EXPECT_TRUE(writer.write(record, "\"size\":1,\"dot\":{\"n\":[2]}"));
+    EXPECT_TRUE(writer.write(record, JsonLine().number("size", 1).json("dot", "{\"n\":[2]}")));
   }
   return sink.text;
 }
@@ -530,7 +530,7 @@ TEST(RecordWriter, WhatIsMissingIsToldInTheOutput) {
     EXPECT_TRUE(writer.write({.key = "a", .value = "1"}));
     EXPECT_TRUE(writer.finish());
     const size_t whole = sink.text.size();
-    EXPECT_TRUE(writer.write_without_value("b", "\"siblings\":2"));
+    EXPECT_TRUE(writer.write_without_value("b", JsonLine().number("siblings", 2)));
     writer.miss();
     EXPECT_TRUE(writer.finish());
     EXPECT_EQ(sink.text, text);

@@ -7,7 +7,6 @@
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
 #include "libkv/cli/escaped_text.h"
-#include "libkv/cli/json_line.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/tsv_text.h"
 #include "libkv/cli/units.h"
@@ -107,9 +106,7 @@ TEST(Utf8, AgreesWithTheReferenceOnEveryShortForm) {
 }
 
 RC_GTEST_PROP(JsonText, AnyTextComesBack, (const std::string& bytes)) {
-  std::string text = "{";
-  append_json_bytes(text, "x", bytes);
-  const auto parsed = nlohmann::json::parse(text + "}");
+  const auto parsed = nlohmann::json::parse(JsonLine().bytes("x", bytes).line());
   if (is_utf8(bytes)) {
     RC_ASSERT(parsed["x"] == bytes);
   } else {
