@@ -56,11 +56,16 @@ The commands, gateways and C++ client have such a window, too. A request that ha
 fails as _unavailable_, with the reason "not sent". Prompt retries under overload, and the extra reads for late gets, are each
 limited to a tenth of the requests.
 
-Clients before 0.5.0 have no window, and their reads wait at the coordinator instead. A newer client's write shows its window only
-if it has waited there. If frames that show no window pile up for a quarter of a second, the coordinator starts no waiting
-request for up to 100 ms, and reads them into its queue, where they can expire. If hundreds of such a connection's requests
-expire each second, and fewer are served, the coordinator discards its excess frames unread. Those requests time out, and writes
-end as _unknown_. All users of such an old gateway share one connection.
+Clients and gateways before version 0.5.0 have no window, so they keep sending and retrying during an overload, and their reads
+wait at the coordinator instead. It protects itself from them in two ways:
+
+- If their requests pile up in its sockets for a quarter of a second, it stops starting queued requests for up to 100 ms, and
+  reads the backlog into its queue. Requests can expire there, instead of being served after their clients have given up.
+- If hundreds of one connection's requests expire each second, and fewer are served, it discards that connection's excess requests
+  without a reply, because even refusals take time. They time out, and writes end as _unknown_. This affects all users of an old
+  gateway, because they share one connection.
+
+Both measures can also affect a newer client, because a write that did not have to wait for its window looks like an old client's.
 
 Transactions that share a key run in the order of their arrival at a coordinator, but wait for each other for at most half a
 second.

@@ -59,10 +59,10 @@ During the steps, R and W may be higher than their final values, so that reads s
 final values, and *--json* has the current ones in _now_. A lower R or W takes effect after the last step. To cancel the remaining
 steps, run *alter --n* with the N in _now_.
 
-*Lowering N.* You can only give up replicas that are on dead members and are not moving to another member, which happens when too
-few hosts are left. *alter* first brings the remaining replicas in sync, so all other members must be running, and none may be
-refilling. It waits up to *--timeout* for that, or longer while it makes progress. N, R and W then change in one step. N cannot be
-lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
+*Lowering N.* You can only give up replicas that have no host: those of dead members that are not moving to another member, and
+those that a raise cannot place. *alter* first brings the remaining replicas in sync, so all other members must be running, and
+none may be refilling. It waits up to *--timeout* for that, or longer while it makes progress. N, R and W then change in one step.
+N cannot be lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
 
 *Placement.* *alter --placement* sets the number of replicas in each data centre. A data centre that it does not name gets none.
 If the sum stays the same, replicas move in the background. Otherwise N is raised or lowered as described above. In a keyspace
