@@ -17,8 +17,7 @@ kv-access - let clients connect over tcp, each by a key of its own
 
 # DESCRIPTION
 
-A cluster across hosts has a secret key. Each member keeps it in the file that _key\_file_ names (*kv.toml*(5)). The key encrypts
-tcp connections, and members authenticate each other with it. Anyone who has this key has full access to the cluster.
+*kv-access* manages the cluster's secret key, which gives full access, and the keys of clients (*kv-security*(7)).
 
 *new-cluster-key* prints a new key file. *cluster-key* prints the setting with the cluster's public key, which clients need.
 
@@ -32,14 +31,14 @@ A single command uses the first listed coordinator that answers. So *add* groups
 for each new client. Members that are not active come last in their group. The first group is the data centre of *--dc*, or else that of the
 lowest member. All data centres share one rotation, so add the clients of one data centre in a row.
 
-A running gateway or bulk command learns the other members by itself (routing), unless *KV_ENDPOINT* overrides the file. The list in the file does not follow changes of members. To avoid editing it, replace it with one DNS name for each data centre (*kv-network*(7)).
+The list does not follow changes of members; *kv-network*(7) describes routing and DNS names, which do.
 
 If the output of *add*, *new-client* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
 read. A file that root shares with another group by mode 640 keeps that. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
 
-*alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and are logged as _admin\_change_. A coordinator enforces a change as soon as it
-has the new cluster map; the commands wait until all running members have it, as *kv-member*(1) describes. If one still lacks it after
-*--timeout*, they name it on stderr, and exit 0.
+*alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
+are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
+as *kv-member*(1) does, and exit 0 even if a member still lacks it.
 
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
 While a member runs a version before 0.6.0, *remove* warns that the key is not remembered. A *kv-access* of such a version readmits any key.
@@ -59,8 +58,7 @@ _ROLE_ is one of
 
 The role _admin_ is not enough for *kv-member add*, *replace* and *endpoint*, which also need the cluster's key (*kv-member*(1)).
 
-Clients connect only to coordinators; the ports of the other daemons accept only members. An ipc endpoint
-needs no key, and only the daemon's own user can connect to it.
+Clients connect only to coordinators; the ports of the other daemons accept only members.
 
 # OPTIONS
 

@@ -314,8 +314,7 @@ get, put and delete takes effect at one moment between its start and its end, an
 majority the key is *unavailable*; it is never stale.
 
 *Conditions.* *kv-put* and *kv-del* accept *--if-absent*, *--if-present* and *--if-context*, and exit with 5 if the condition
-fails. *kv-update*(1) builds atomic updates such as counters on that, and *kv-lock*(1) builds locks. A holder that is paused for
-longer than its lock's ttl can overlap with the next one, which a resource can detect by the fence.
+fails. *kv-update*(1) builds atomic updates such as counters on that, and *kv-lock*(1) builds locks.
 
 *Unknown outcomes.* After exit 4, the change becomes visible later or never. It is never applied twice.
 
@@ -371,10 +370,10 @@ Timestamps and expiry use the *cluster's time*, the median of the members' clock
 loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last agreed offset. If it has
 none, and the cluster has one or two members, it uses its host's clock.
 
-A member goes by its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks from
-heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter of a
-second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if the
-difference is over a minute. *Clocks* in *LIMITS* says how early or late a value can expire.
+A member goes by its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks
+from heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter
+of a second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if
+the difference is over a minute. See also *Clocks* in *LIMITS*.
 
 In an lww keyspace, a replica gives a new write a later timestamp than the value that it holds, even if that lies in the future.
 The key therefore stays writable.
@@ -398,9 +397,8 @@ A delete stores a tombstone. A value with a ttl becomes a tombstone at an instan
 A plain delete removes every value that the replicas report before it is acknowledged, whatever their timestamps. A plain put
 replaces what the minting replica holds, and the values with older timestamps at other replicas.
 
-With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. With sloppy quorums, a plain delete or
-put can miss a value if the conditions in *What a sloppy quorum promises* do not hold. That value then stays. To rule that out,
-make all writes strict.
+With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. A sloppy delete or put can miss a value,
+which then stays (*What a sloppy quorum promises*). To rule that out, make all writes strict.
 
 ## Purges
 
@@ -458,13 +456,12 @@ The same holds for unordered scans and scans within a key group. The latter need
 
 # WATCHES
 
-Once writes to a key stop and its replicas agree, the last line about it from *kv-watch*(1) is its current state. A watch may skip
-states and repeat lines, and there is no order between keys. In a cp keyspace, it never shows an older state after a newer one.
+*kv-watch*(1) states what a watch promises.
 
 # WHEN DATA IS LOST
 
-An acknowledged put survives the loss of any W - 1 of the disks that held it, so with W = 1 it survives none. To replace a disk,
-stop the member, empty its directory and start it. Run *kv-wait --settled* before you replace the next one.
+An acknowledged put survives the loss of any W - 1 of the disks that held it, so with W = 1 it survives none. Replace one disk at
+a time, and run *kv-wait --settled* after each.
 
 ## Empty and old directories
 
@@ -491,14 +488,13 @@ Until an admin runs *kv-member accept-loss*, such a partition behaves as follows
 
 If one replica is still whole, the partition's sloppy keyspaces can be read and dumped as usual once the others have caught up.
 
-A damaged block makes only its own keys unreadable, at one member, which fetches them again. If no replica can read them, requests
-for them fail until *kv-member accept-loss* gives them up.
+If no replica can read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
 
 # WHICH PROCESS IS A MEMBER
 
 An answer counts only for the member that gave it. If a member's address leads to another member, the intended one counts as
-unreachable. A daemon is *displaced* if its address in the cluster map does not lead to it (*kv-gossip*(8), *ADDRESSES*). It
-serves no data and casts no vote, so a clone that is started elsewhere cannot change the original cluster.
+unreachable. A *displaced* daemon (*kv-gossip*(8), *ADDRESSES*) serves no data and casts no vote, so a clone that is started
+elsewhere cannot change the original cluster.
 
 A member that was declared dead counts towards no quorum at a coordinator that has the new map, and stops serving when it receives
 that map.
@@ -577,4 +573,3 @@ Upgrade all members and commands to remove these limits.
 Giuseppe DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", 2007. Nuno
 Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010. Denis
 Rystsov, "CASPaxos: Replicated State Machines without logs", 2018.
-

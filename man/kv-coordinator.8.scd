@@ -14,21 +14,8 @@ kv-coordinator carries out the requests of commands and other clients at the rep
 Any member's coordinator serves any key. It keeps no data, so if it dies, clients turn to another. *kv-consistency*(7) says what
 its answers promise.
 
-*Put*
-	One replica *mints* the put, if possible the first live one in the coordinator's data centre. The coordinator sends the new
-	record to the other replicas, and a hint to a fallback for each that is down or late. It answers when W have the record on
-	disk.
-
-*Get*
-	It asks R replicas, nearest first: one for the record, and the others for a digest. If an answer is late, it asks one more.
-	It merges the answers, and sends the result to the stale replicas (*read repair*). For a cp key it asks a majority, and
-	completes an unfinished change if it finds one.
-
-*Scan*
-	It asks enough members to see R replicas of every key, and merges their pages in key order.
-
-*Watch*
-	It polls the members that hold the keys. The client keeps the positions, so any coordinator can continue a watch.
+One replica *mints* each put (*kv*(7)), if possible the first live one in the coordinator's data centre. A get asks the nearest R
+replicas, and one more if an answer is late, and repairs those that are stale.
 
 The coordinator *gives up* on a kv-node that is down or silent, as *Slow replicas* in *kv-consistency*(7) describes. It still
 asks such a kv-node if the live replicas and fallbacks do not suffice, so the death of a kv-gossip makes no kv-node unreachable.

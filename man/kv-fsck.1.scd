@@ -77,8 +77,7 @@ is doubled.
 - A damaged header in the last record of a segment may be only a note if its operations are already in tables.
 - *kv-fsck* does not check unused parts of _meta.sqlite_, spare segments, reserve files, or tables that the manifest does not
   list. Damage there is harmless.
-- A directory that was restored as a whole to an earlier state passes the check. The voters detect that when the kv-node starts
-  (*kv-node*(8)).
+- A directory that was restored as a whole to an earlier state passes the check; the voters detect that (*kv-node*(8)).
 - *kv-fsck* does not compare the Merkle leaves with the data. A running kv-node does that, and logs _leaves\_differ_.
 
 # OPTIONS

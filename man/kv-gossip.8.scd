@@ -26,8 +26,8 @@ names a live member that has missed ten probes in a row.
 ## The cluster map
 
 Any member can propose a change of the map, and a majority of the voters must accept it. Without a majority, the cluster continues
-with the last map, and a member that restarts serves only sloppy requests. The voters also record each start of a kv-node or
-kv-gossip, to detect old directories (*kv-node*(8)). A kv-gossip votes only after a majority has confirmed its own start.
+with the last map, and a member that restarts serves only sloppy requests. A kv-gossip votes only after a majority has confirmed
+its own start (*kv-consistency*(7), *Empty and old directories*).
 
 A kv-gossip has no map until *kv-init*(1) or *kv-member*(1) adds it to a cluster. One that has lost its disk gets the map from
 _gossip.seeds_, or from its own kv-node if no seed has sent one for three seconds. It regains its vote automatically, through a
@@ -110,7 +110,7 @@ member, and when nobody does any more. _member\_liveness_ reports a member's new
 
 _DIRECTORY/gossip_
 	The votes, the map and its history, and the members' starts and capabilities (*kv-format*(5)). _DIRECTORY_ is the setting
-	_directory_. The voters detect an older copy of it, within the *LIMITS* of *kv-consistency*(7).
+	_directory_.
 
 ; include daemon-files
 

@@ -227,9 +227,8 @@ role _admin_, its replicas as *kv-explain*(1) does.
 	files and CORS preflight requests are exempt.
 
 *TLS*
-	If _http.certificate\_file_ and _http.private\_key\_file_ are set, all endpoints speak only HTTPS, with TLS 1.2 or newer.
-	kv-http listens beyond the loopback only with both TLS and a token. It logs _certificate\_invalid_ once an hour while the
-	certificate is expired or not yet valid.
+	With _http.certificate\_file_, all endpoints need TLS 1.2 or newer. kv-http listens beyond the loopback only with TLS and a
+	token. It logs _certificate\_invalid_ once an hour while the certificate is expired or not yet valid.
 
 *Reloading*
 	On SIGHUP (*systemctl reload*), kv-http rereads the token, the certificate and its key, but not its settings. A new token
@@ -309,12 +308,8 @@ The body of an error is a line of text that gives the reason.
 :  16 KiB (cookies: about 9 KiB), which must arrive within five seconds
 |  a request's body
 :  at least 1 KiB a second, with no pause of five seconds
-|  connections
-:  _http.connections\_max_, by default 2,000
-|  requests and unread responses
-:  _http.memory_, by default 256 MiB in all
-|  an idle connection
-:  _http.idle\_timeout_, by default two minutes
+|  connections, their memory and idle time
+:  _http.connections\_max_, _http.memory_ and _http.idle\_timeout_ (*kv.toml*(5))
 |  waiting lookups of replicas
 :  8
 

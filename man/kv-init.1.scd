@@ -30,10 +30,8 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 	A member's number, and the endpoint of its kv-gossip. Once for each member.
 
 *--partitions* _Q_
-	The number of equal partitions of the keys: a power of two up to 16,384; _256_
-	if it is not given. It cannot be changed later. More partitions spread more evenly over
-	many members, but slow down ordered scans that are not within one key group (*kv-keyspace*(1)).
-	The default suits up to 100 members; see _/usr/share/doc/kv/sizing.md_.
+	The number of partitions, a power of two up to 16,384. It cannot be changed later. The default, _256_, suits up to 100 members;
+	see _/usr/share/doc/kv/sizing.md_.
 
 *--timeout* _DURATION_
 	Wait this long for the members to start, and then as long for the voters. The default is _10s_.

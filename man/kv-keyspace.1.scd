@@ -22,9 +22,8 @@ A keyspace is a set of keys with its own settings: its kind, its number of repli
 	Creates a keyspace. Its name has 1 to 64 of the characters A-Z a-z 0-9 \_ . - and must not begin with . or -.
 
 *alter*
-	Changes the settings of a keyspace while it is in use. The kind and the key groups cannot be changed. A new time to live
-	applies only to later puts. After a change of R, W or strictness, gets may miss earlier puts until the replicas are in sync
-	(*kv-wait --settled*).
+	Changes the settings of a keyspace while it is in use. The kind and the key groups cannot be changed. A new time to live applies
+	only to later puts. After a change of R, W or strictness, gets may miss earlier puts until *kv-wait --settled* returns.
 
 *empty*
 	Removes all keys at once, and keeps the settings and the clients' permissions. It may also remove a concurrent put. If a
@@ -174,8 +173,10 @@ A change is refused if a member's version would misread it (*kv-member*(1), *MIX
 All members must be up when the first keyspace gets key groups or transactions. From then on, daemons that lack the feature refuse
 the cluster map, and with key groups so do older admin commands that read it. Older clients can still use the keys.
 
-*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. Also clear
-*--read-only* and *--protect* first, because versions before 0.4.0 ignore them.
+*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. First drop
+each keyspace with key groups while all members run, or run *alter --no-transactions* until it succeeds. A voter that was down
+keeps the newer map among its votes until it takes part in another change, such as creating a keyspace. Also clear *--read-only*
+and *--protect* first, because versions before 0.4.0 ignore them.
 
 A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given; daemons of 0.4.0 then refuse the
 map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for each such
@@ -184,9 +185,8 @@ keyspace while all members are up.
 # OPTIONS
 
 *--kind* _KIND_
-	*create*: *ap* (the default) or *cp*. An ap keyspace accepts a write whenever W replicas (or fallbacks, if it is sloppy) can
-	be reached, and keeps concurrent writes as siblings. In a cp keyspace each key is linearizable, needs a majority of its
-	replicas, and supports conditions such as *kv-put --if-absent*. *kv-consistency*(7) compares the two.
+	*create*: *ap* (the default) or *cp*. An ap keyspace keeps concurrent writes as siblings, and a cp keyspace is linearizable. See
+	*kv-consistency*(7).
 
 *--n* _N_
 	*create*, *alter*: the number of replicas of each key, from 1 to 7. The default is 3, or the number of members if that is
@@ -197,9 +197,8 @@ keyspace while all members are up.
 	many data centres as possible.
 
 *--r* _R_
-	*create*, *alter*: the number of replicas that a read waits for. It can also be *one*, *quorum* (a majority of N; the
-	default), *all*, *local-quorum* (a majority in the coordinator's data centre), or *each-quorum* (a majority in each data
-	centre). *kv-consistency*(7) says what each guarantees.
+	*create*, *alter*: the number of replicas that a read waits for. It can also be *one*, *quorum* (a majority of N; the default),
+	*all*, *local-quorum* or *each-quorum*, which *kv-consistency*(7) explains.
 
 *--w* _W_
 	*create*, *alter*: the same for a write.

@@ -102,10 +102,10 @@ file in *KV_KEY_FILE*.
 
 Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
 
-*accept-loss* ends the refill of partitions in which every replica has lost data, or a write quorum of a cp or strict keyspace has
-(*kv-consistency*(7), *Known losses*). It lists the partitions and keyspaces, merges what their replicas hold, and waits until the
-result counts as whole. It gives up the keys that all replicas lack, and those of damaged blocks that no replica can read. Every
-member that holds such a replica must run with a confirmed start, or be declared dead.
+*accept-loss* ends the refill of partitions that have lost too many replicas (*kv-consistency*(7), *Known losses*). It lists the
+partitions and keyspaces, merges what their replicas hold, and waits until the result counts as whole. It gives up the keys that
+all replicas lack, and those of damaged blocks that no replica can read. Every member that holds such a replica must run with a
+confirmed start, or be declared dead.
 
 Your consent covers only the loss that was shown. The command fails if another replica of these partitions loses data, or the
 kv-node of a shown replica restarts, before it ends. Run it again in that case.

@@ -10,13 +10,12 @@ kv-metrics - print the metrics of the cluster for Prometheus
 
 # DESCRIPTION
 
-kv-metrics asks all members for their status, and prints the metrics of the whole cluster in Prometheus's text format, each with its type and help
-text. A member's metrics have the label _member_, and _kv\_up_ says whether that member answered. It needs the role _read_.
+kv-metrics asks all members for their status, and prints the metrics of the whole cluster in Prometheus's text format, each with
+its type and help text. It needs the role _read_.
 
-_/usr/share/doc/kv/metrics.md_ lists every metric with its type, unit, labels and meaning. Counters begin at 0 when their daemon starts. Released names
-do not change, and new ones may be added.
+_/usr/share/doc/kv/metrics.md_ lists every metric with its type, unit, labels and meaning. Released names do not change.
 
-The kv-nodes count the sizes of keyspaces in the background, and only for ten minutes after somebody has asked. The first run may therefore lack some sizes.
+The first run may lack the sizes of some keyspaces, which are counted only on demand.
 
 *kv-http*(8) serves the same metrics at _/metrics_. The recipe "Monitor" in _/usr/share/doc/kv/operations.md_ sets up scraping, alerts and a dashboard.
 

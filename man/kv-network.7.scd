@@ -169,8 +169,9 @@ dropped, and their requests time out. If messages that have only begun to arrive
 coordinator's memory, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is less.
-At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which tells
-them from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for twelve seconds.
+At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which tells them
+from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for twelve seconds. Unix
+sockets may take half of the open files; a new connection then replaces the one that has been idle longest.
 
 _kv\_coordinator\_connections\_dismissed\_total_ and _kv\_node\_connections\_dismissed\_total_ count the connections that these
 rules close.

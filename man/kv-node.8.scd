@@ -69,32 +69,24 @@ a segment, it does retry, and needs no restart.
 
 # DAMAGED DATA
 
-Every block has a checksum. A read of a damaged block fails as corrupt; it never returns an old value or "no such key". The
-coordinator then uses the other replicas, and a command exits 6 only if too few of them can answer.
+Every block has a checksum, so damage never appears as an old value or a missing key (*kv-consistency*(7)).
 
 A damaged block makes only its own keys unreadable at this member. kv-node logs _partition\_unreadable_, refuses writes to those
 keys, and keeps serving all others. *kv-repair*(8) restores them if another replica can read that range, and kv-node then logs
 _partition\_mended_. Until then, the damaged table and those in its key range cannot be compacted. If it was just flushed, neither
 can any newer table.
 
-*What to do:* usually nothing; *kv-wait --settled* returns when the replica is repaired. There are two exceptions:
-
-- If kv-node logs _partition\_not\_mended_, or exits with 6, the damage is in hints or in data that a start needs. Stop it, empty
-  its directory, and start it. It refills from the other members. Keep a copy of the directory if there are no other replicas.
-- If no other replica can read the damaged range, as with N = 1, the block stays and *kv-status*(1) reports a loss.
-  *kv-member accept-loss* gives up its keys.
+*What to do:* usually nothing; *kv-wait --settled* returns when the replica is repaired. If kv-node logs _partition\_not\_mended_
+or exits with 6, the damage is in hints or in data that a start needs. Then, or if *kv-status*(1) reports a loss, follow "Data is
+corrupt" in _/usr/share/doc/kv/troubleshooting.md_. Keep the directory if there are no other replicas.
 
 To find damage that no client reads, kv-node reads one partition every 30 minutes (256 partitions take five days), and all of them
 after any damage. *kv-repair-now --verify* starts that at once.
 
 # STARTS AND REFILLS
 
-The voters record each start of a kv-node, and so detect a directory that was emptied, restored from a copy, or mounted late.
-kv-node *renews* that record while it writes (at most every two seconds) and when it stops, so they also detect a copy that was
-made while it ran.
-
-Until a majority of the voters has confirmed the start, the member counts for no strict or cp request, and no move, purge or
-refill relies on it. Sloppy requests may use it after three seconds.
+The voters check each start of a kv-node for an empty or old directory (*kv-consistency*(7), *Empty and old directories*). Until
+they have confirmed it, no strict or cp request, move, purge or refill relies on the member.
 
 If a voter knows a start that the directory lacks, kv-node logs _data\_lost_, and all its replicas in the current cluster map are
 *refilling*. A refilling replica takes writes, but does not count for strict gets, and mints a sloppy put only if no other replica
@@ -133,9 +125,9 @@ such values, but at most by half.
 |  block cache
 :  Whatever the other two leave. It shrinks when the process nears its limit.
 
-Filters take 1.25 bytes for each key, and indexes about 48 bytes for each block, which has 4 to 16 KiB before compression. A get
-needs one disk read while they fit into their part, and up to three otherwise. _/usr/share/doc/kv/sizing.md_ has a formula, and
-*kv-status --json* shows the parts under _storage_, _memory_.
+Filters take 1.25 bytes for each key, and indexes about 48 bytes for each block, which has 4 to 16 KiB before compression.
+_/usr/share/doc/kv/sizing.md_ says how much memory keeps gets fast, and *kv-status --json* shows the parts under _storage_,
+_memory_.
 
 The limit can be exceeded in three cases:
 
@@ -146,9 +138,8 @@ The limit can be exceeded in three cases:
 
 # OPEN FILES
 
-kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. Each use has a cap: a quarter of the
-limit for tables, half for ipc connections, and a third (at most 16,384) for TCP connections. At the ipc limit it closes the
-connection that has been idle longest. *kv-network*(7), *FLOODS*, has the rules for TCP.
+kv-node raises its limit of open files to the hard limit; the systemd units allow 65,536. Tables may take a quarter of them.
+*kv-network*(7), *FLOODS*, has the limits on connections.
 
 # READINESS, SIGNALS, LOG
 

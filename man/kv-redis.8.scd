@@ -14,9 +14,8 @@ kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline 
 client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies
 of Redis 7.0. It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
 
-It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. It spreads its
-requests over the members (ROUTING in *kv-network*(7)). When a coordinator fails, the gateway switches to another, and the
-application's connections stay open.
+It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
+fails, the gateway switches to another, and the application's connections stay open.
 
 Each Redis database is a cp keyspace, which has no default time to live unless it is a cache (see *CACHES*). Every command on one
 key is therefore linearizable, also across gateways, and a write is acknowledged only when a majority of the key's replicas has
@@ -313,8 +312,8 @@ after a timeout or a lost connection, as they do with Redis. Turn that off where
 The metric _kv\_redis\_limit\_refusals\_total_ counts the errors LIMIT by these names, and the warning _limit\_reached_ names the
 cure.
 
-Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. Its maximum is 64 MiB. An expiry after the start
-of the year 2200 is cut to that.
+Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. An expiry after the start of the year 2200 is cut
+to that.
 
 kv-redis closes a connection that breaks the protocol, exceeds the limits of a request, sends HTTP, fails to authenticate
 (*kv-security*(7)), keeps sending without reading its replies, or is idle for _redis.idle\_timeout_.

@@ -20,9 +20,10 @@ A comparison uses Merkle trees, and reads no records where they are equal. It th
 
 # RECLAIMING SPACE
 
-*--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has each kv-node flush its log and compact its tables. It prints each member's disk use
-before and after, which includes at least one log segment of 4 MiB. Use it when a disk is full, or when RECLAIMABLE in *kv-status*(1) is more than you want to wait for. kv does the same by itself, but only once about a fifth of the
-data is garbage. It always takes all keyspaces, so *--keyspace* and *--partition* are refused.
+*--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has
+each kv-node flush its log and compact its tables. It prints each member's disk use before and after, which includes at least one
+log segment of 4 MiB. Use it if you cannot wait until kv does that by itself (*kv-node*(8), *DISK SPACE*). It always takes all
+keyspaces, so *--keyspace* and *--partition* are refused.
 
 It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
 If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.
@@ -46,8 +47,9 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 	long as the disks need, unless *--timeout* is given. A kv-node that restarts begins again.
 
 *--show*
-	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its kv-repair started. The replicas of a member that does not
-	answer are left out. The columns are MEMBER, PLACEMENT, PARTITION and PROVEN. PLACEMENT numbers the tables of partitions; keyspaces with the same N and data centres share one.
+	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its
+	kv-repair started. The replicas of a member that does not answer are left out. The columns are MEMBER, PLACEMENT, PARTITION and
+	PROVEN. *kv*(7) defines these terms.
 
 *--reclaim*
 	See *RECLAIMING SPACE*.

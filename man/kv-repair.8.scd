@@ -43,9 +43,8 @@ for a fifth of the time. Anti-entropy follows both methods.
 A replica that has lost data is whole again once it is in sync with all others. A member that is down or whose start is
 unconfirmed delays that, but one with a full disk does not.
 
-At least one other replica must be whole. If none is, or if a cp or strict keyspace has lost a write quorum, the refill lasts
-until *kv-member accept-loss*. The replicas of dead members count as lost. So does a refilled replica with cp keys, until the
-next change of the cluster map for its partition.
+If too many replicas are lost, the refill lasts until *kv-member accept-loss* (*kv-consistency*(7), *Known losses*). A refilled
+replica with cp keys counts as lost until the next change of the cluster map for its partition.
 
 ## Damage
 

@@ -15,9 +15,9 @@ What a person can do depends on their access:
 	can delay new connections, so let only members and clients reach the ports.
 
 *A client's key*
-	They can do what the client's role allows in its keyspaces, and only through coordinators (*kv-access*(1)). A removed key
-	stops working when the coordinator has the new cluster map, which takes about a second. If the network is split, coordinators
-	without that map accept the key until the split ends.
+	They can do what the client's role allows in its keyspaces, and only through coordinators (*kv-access*(1)). A removed key stops
+	working when the coordinator has the new cluster map, which takes about a second. A split network can delay that until the split
+	ends.
 
 *The cluster's key* (_/etc/kv/cluster.key_)
 	They can do everything that a member can.

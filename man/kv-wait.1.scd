@@ -46,8 +46,6 @@ they are until the next write, expiry or daily sweep. A cluster that clients wri
 daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
 30 seconds, and one more for each thousand records. Tests shorten such times with *timer_speedup* (*kv.toml*(5)).
 
-Members before version 0.4.0 do not report their background work. If there is one, *--idle* names it and exits 2 at once.
-
 A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
 
 If the cause is one that waiting cannot remove, such as too few hosts, a full disk or a split network, *kv-wait* prints it first, in the
@@ -97,7 +95,7 @@ the voters or more have lost their directories.
 	The timeout ended first, or no coordinator answered.
 
 *2*
-	Bad usage or settings, or *--idle* has met a member of an older version.
+	Bad usage or settings, or *--idle* has met a member before 0.4.0, which does not report its background work.
 
 ; include exit-denied
 

@@ -255,7 +255,7 @@ The codes are the same in all programs except *kv-lock*(1), which exits with the
 :  The command was interrupted.
 :  -
 
-If several errors occur, the exit code is the first of 7, 8, 2, 6, 4, 3, 5, 1 that applies.
+; include exit-order
 
 A command that is ended by a signal has the shell's code for it: 143 after SIGTERM, or 141 after SIGPIPE, as in *kv-scan | head*.
 A member's daemons ignore SIGHUP. The gateways reload their certificates on it, and kv-http also its token.

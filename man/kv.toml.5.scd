@@ -200,11 +200,10 @@ kv-http reads the files that are named here at its start, and again on SIGHUP.
 	by its owner. If this is not set, clients need no token.
 
 *http.certificate_file* = text
-	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only HTTPS, and
-	_private\_key\_file_ is required.
+	Like _redis.certificate\_file_. If this is set, all endpoints accept only HTTPS.
 
 *http.private_key_file* = text
-	A PEM file that contains the certificate's unencrypted private key. It must be readable only by its owner.
+	Like _redis.private\_key\_file_.
 
 *http.origins* = a name or a list of names
 	The origins of the web pages that may use the gateway (CORS), such as _https://shop.example:8443_. Write each in lower case
@@ -283,8 +282,7 @@ endpoint = ["tcp://127.0.0.1:7003", "tcp://127.0.0.1:7013"]
 timeout = "2s"
 ```
 
-The example has no _key\_file_, so every user of the host can connect to these ports without authentication. Only the daemon's own
-user can connect to an ipc endpoint.
+The example has no _key\_file_, so every user of the host can connect (*kv-security*(7)).
 
 # SEE ALSO
 
