@@ -408,8 +408,8 @@ can come back from a hint, a repair or an absent member. There is no grace perio
 - A keyspace's dead records in a partition are purged in about half a minute once they are an eighth of its records there (at
   least 16) or of its bytes (at least 64 KiB). On a full disk, or at three quarters of the keyspace's size limit, 1 % of its bytes
   is enough. Fewer wait for up to a day, or for *kv-repair-now --reclaim*.
-- Dead records slow the scans that pass them, so each pass of one is counted. They are purged when that count reaches an eighth of
-  the records there (at least 256). A replica's page counts if it has about 64 dead records, or 32 that are half of it.
+- Dead records slow scans, so they are also purged once scans have skipped as many as an eighth of the records there (at least
+  256). Only pages with dozens of dead records count.
 - An expired value counts as dead within a further eighth of its ttl. It keeps its bytes until it is purged or replaced by a
   tombstone, whereas a deleted value needs no purge. *kv-node*(8), *DISK SPACE*, says when files shrink.
 - Half a minute after a restart, a kv-node begins to recount its records. Until it reaches a partition, the older records there

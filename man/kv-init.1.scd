@@ -10,14 +10,10 @@ kv-init - create a cluster from members that belong to none
 
 # DESCRIPTION
 
-*kv-init* creates a cluster, and prints its id, its numbers of members and partitions, its voters and its keyspaces. It does the following:
-
-. It waits until the kv-gossip of every member answers. Each member's labels, weight and endpoints come from its *kv.toml*(5).
-. It draws a random id of 128 bits for the cluster.
-. It computes the first cluster map. That assigns the partitions to members, and chooses an odd number of up to seven voters, spread over data centres, racks and hosts.
-  It has the keyspace _default_, with N = min(3, members), and with a majority of N as R and W.
-. It proposes the map to the voters.
-. It waits until all running daemons have the map, and names on stderr those that lack it after *--timeout*.
+*kv-init* creates a cluster, and prints its id, its numbers of members and partitions, its voters and its keyspaces. It takes each
+member's labels, weight and endpoints from that member's *kv.toml*(5), and chooses an odd number of up to seven voters, spread
+over data centres, racks and hosts. The keyspace _default_ gets N = min(3, members), and majorities as R and W. *kv-init* waits
+until all running daemons have the cluster map, and names on stderr those that lack it after *--timeout*.
 
 From then on, each member's data directory belongs to this cluster permanently. If the labels do not allow replicas to be spread evenly, *kv-init* warns. If they
 do not allow them to be placed at all, as with fewer hosts than N, it fails.

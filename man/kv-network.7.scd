@@ -27,25 +27,18 @@ behind a tunnel or firewall keeps to those that it can reach. It connects to eac
 second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two random ones. It leaves
 a member that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
-*Choice.* A frame costs far more than a request in it, so a client uses few coordinators. It ranks the members at random, by their
-weights, and sends a get to the best-ranked replica of its key. With at least 8 requests in flight, it does the same with puts. Busy clients
-change their ranks until the coordinators report even loads. A replica on the client's own host comes first.
+*Choice.* A frame costs far more than a request in it, so a client with a light load uses few coordinators. It prefers a replica
+on its own host, and otherwise picks members at random, by their weights. Busy clients pick again until the coordinators report
+even loads.
 
-These requests go to the key's first replica instead:
+Some requests go to the key's first replica instead: transactions, contended cp puts, puts in an lww keyspace or from a client
+with few in flight, requests with their own R or W, and those whose quorums need not overlap. In an ap keyspace, a replica on the
+client's host still comes first. While a put is in flight, later requests for its key follow it. For one to two seconds after an
+ap put, so do the key's puts and its gets with their own R, unless that coordinator is slow or fails.
 
-- transactions, and the puts of a client with fewer requests in flight;
-- all cp puts for a minute, once more than one in 32 has competed with another coordinator for its key;
-- puts in an lww keyspace, requests with their own R or W, and those in a keyspace whose quorums need not overlap.
-
-In an ap keyspace, a replica on the client's own host still comes before the first one.
-While a put is in flight, later requests for its key follow it. For one
-to two seconds after an ap put, so do the key's puts and its gets with their own R. A key that is written every second therefore
-keeps its coordinator, unless that is slow or fails.
-
-*Heavy load.* A client spreads its requests if at least 128 are in flight, where each 2 KiB of a value counts as a further request. It also
-does so if its coordinator is short of processor time or overloaded. Gets then take turns among the replicas, and writes go to the
-first one. If a coordinator is short of processor time, a gateway or C++ client with at least 8 requests in flight waits to fill
-each frame. It waits for two fifths of its mean latency, and at most 10 ms.
+*Heavy load.* With 128 requests in flight (fewer for large values), or if its coordinator is overloaded or short of processor
+time, a client spreads its gets over all replicas, and sends writes to the first. To save such a coordinator's processor time, a
+busy gateway or C++ client waits up to 10 ms to fill each frame.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
 to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still
@@ -60,8 +53,7 @@ has answered. If such requests should rather fail, list only one data centre.
 
 *Idle clients.* A connection that ends while no request waits for it does not count as a failure. The next request connects again,
 so a client that was idle during a rolling restart keeps its data centre. If all its connections there have ended, a request waits
-for new ones before it goes to another data centre. It waits for 0.4 seconds plus six round trips, but for at most 1.6 seconds,
-and for less if its timeout is short.
+for new ones before it goes to another data centre. That takes at most 1.6 seconds.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
 answers again (but see *BAD LINKS*). Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
@@ -112,12 +104,10 @@ commands a timeout of at least twelve round trips.
 
 # BAD LINKS
 
-A link may lose only some packets, or only large ones, as with a wrong MTU. Its connections then open, and stall later. A client
-counts a stall when a probe is unanswered for a quarter of a second. A coordinator counts one when TCP has a retransmission
-timeout, or a kv-node is silent for the patience. A connection that is closed or refused is no stall.
-
-After a stall, the member must answer 3 probes of 9 KiB, at most five a second. If it stalls again before that or within 15
-seconds after, it must answer 15, and from then on 50. A new connection changes nothing. Meanwhile:
+A link may lose only some packets, or only large ones, as with a wrong MTU. Its connections then open, and stall later. A stall is
+a client's probe that is unanswered for a quarter of a second, a TCP retransmission timeout at a coordinator, or a kv-node that is
+silent for the patience. The member must then answer 3 large probes, or up to 50 after repeated stalls, at most five a second.
+Meanwhile:
 
 - A client with routing uses other coordinators. It treats at most half of them in this way.
 - If the stalls have gone on for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.

@@ -102,9 +102,8 @@ If the directory is removed or moved while kv-node runs, it exits with 8.
 When flushes and compactions fall behind, kv-node delays each write by up to 10 ms. If that is not enough, writes wait, and one
 whose time runs out is answered _late_. *kv-status --json* counts both, as _delays_ and _waits_.
 
-So that syncs of the log do not wait, compactions are limited to eight times the rate of the clients' writes, and at least 16 MiB
-a second. The limit rises as they fall behind, and is lifted when writes are delayed or have stopped for a second. Large obsolete
-tables are removed with pauses, unless disk space is short or over 1 GiB is waiting.
+So that syncs of the log do not wait, compactions and the removal of large tables are throttled, unless they fall behind. Removals
+are not throttled if disk space is short.
 
 Gets read the disk through io\_uring. They use threads instead if the kernel forbids that (_/proc/sys/kernel/io\_uring\_disabled_,
 or a system call filter) or kv was built without liburing.

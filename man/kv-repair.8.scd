@@ -16,27 +16,24 @@ was declared dead. _/usr/share/doc/kv/metrics.md_ lists the metrics of its progr
 
 ## Hints
 
-Twice a second, kv-repair delivers its kv-node's hints whose owner is up. A hint is removed once the owner has it on disk, unless
-it has changed meanwhile.
+Twice a second, kv-repair delivers its kv-node's hints whose owner is up. A hint stays until the owner has it on disk.
 
 ## Anti-entropy
 
 Every five seconds, kv-repair compares one hash for each partition with each member that shares it. It also does so when a member
-returns, and within a second if a repair is owed or a replica refills. Where the hashes differ, it descends both Merkle trees,
-and merges the differing records in both directions. Replicas therefore converge even if nobody reads them. *kv-wait --settled*
-waits for that, and *kv-status*(1) shows what is left.
+returns, and within a second if a repair is owed or a replica refills. It merges the differing records in both directions, so
+replicas converge even if nobody reads them. *kv-wait --settled* waits for that, and *kv-status*(1) shows what is left.
 
 ## Copying a partition
 
-A replica that is new or has lost its data copies from its own rack or data centre first. If it lacks half of the keys, and at
-least 256, its kv-node writes the records straight into tables. This *table copy* never hides a concurrent write, and a crash
-loses at most a few seconds of its work. A cp record is copied only if a majority of the replicas holds it. If clients wait for
-the disk more than 1.5 times as long as usual, the copy pauses for up to four fifths of the time. It does not measure delays in
-the network.
+A replica that is new or has lost its data copies from its own rack or data centre first. If it lacks half of the keys (at least
+256), and both members run 0.4.0 or later, its kv-node writes the records straight into tables. This *table copy* never hides a
+concurrent write, and a crash loses at most a few seconds of its work. A cp record is copied only if a majority of the replicas
+holds it. The copy pauses for up to four fifths of the time if it delays the clients' disk access, but it does not measure delays
+in the network.
 
-Any other replica that lacks an eighth of the keys, and at least 256, gets a *stream* of the missing ap records, which are
-written like puts. A stream also replaces the table copy if either member is older than 0.4.0. While clients are active, it runs
-for a fifth of the time. Anti-entropy follows both methods.
+Any other replica that lacks many keys gets a *stream* of the missing ap records, which runs for a fifth of the time while clients
+are active.
 
 ## The end of a refill
 
@@ -56,8 +53,8 @@ until *kv-member accept-loss*. Damaged replicas of one partition take turns, and
 ## Moves and purges
 
 The kv-repair of the lowest running member leads the moves after members have joined or left (*kv-member*(1)), and raises N
-(*kv-keyspace*(1)). It also looks for due purges every ten seconds (*kv-consistency*(7)). From 16 members on, the lowest ones
-share the purges, with one leader for every eight members, and at most eight.
+(*kv-keyspace*(1)). It also looks for due purges every ten seconds (*kv-consistency*(7)). From 16 members on, up to eight share
+the purges.
 
 While clients are active, purges work for a fifth of the time. They stop resting if they fall behind, if a third of a member's
 data is dead, if its disk is full, or if a keyspace nears its size limit. They then take processor time from the clients, so
