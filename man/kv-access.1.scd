@@ -122,14 +122,7 @@ host1$ (umask 077; kv-access add web --role write --keyspace-only sessions >web.
 web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
 ```
 
-A client's file before the cluster exists, and its registration afterwards:
-
-```
-$ KV_KEY_FILE=cluster.key kv-access new-client shop \\
-        --endpoint tcp://kv1:7003,tcp://kv2:7003 >shop.toml
-$ key=$(kv-access public-key --config shop.toml)
-host1$ kv-access add shop --role write --public-key "$key" --if-absent
-```
+"Automate it" in _/usr/share/doc/kv/installation.md_ shows how to make a client's file before the cluster exists.
 
 # BUGS
 

@@ -12,11 +12,7 @@ kv-backup - save every keyspace with its settings, and the access list
 # DESCRIPTION
 
 *kv-backup* writes a backup of the whole cluster into a new subdirectory of _DIR_, and prints its path. It creates _DIR_ if
-necessary. *kv-restore*(1) restores the backup into any cluster, and *kv-dump --from* reads it without one. For a nightly backup:
-
-```
-$ kv-backup --incremental --keep 30 --quiet /var/backups/kv
-```
+necessary. *kv-restore*(1) restores the backup into any cluster, and *kv-dump --from* reads it without one.
 
 A backup holds a dump of each keyspace (*kv-dump*(1)), the keyspaces' settings, and the clients' public keys and roles. It does
 not hold the cluster's secret key or the members' settings, so keep a copy of _/etc/kv_, too. The files (*kv-format*(5)) are not

@@ -161,14 +161,6 @@ restarts the daemons.
 
 # EXAMPLES
 
-One member on a fixed port, for an application under development:
-
-```
-$ kv-cluster up 1 --port 7003
-$ eval "$(kv-cluster env --port 7003)"
-$ kv-cluster down --port 7003
-```
-
 Three members with both gateways, and a failure:
 
 ```

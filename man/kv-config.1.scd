@@ -10,18 +10,14 @@ kv-config - show each setting, its value and where it came from
 
 # DESCRIPTION
 
-Prints every setting of kv, or those named, one a line: its name, its value and where
-the value came from, with tabs between. A setting that has no value shows *-* twice, a key _(secret)_.
-
-A value comes from the first of these that has it: a flag, the environment, the file,
-the default. Where it came from is the flag's name, the variable's name, _FILE_:_LINE_,
-or *default*.
+*kv-config* prints a line for every setting, or for those named, with its name, value and source, separated by tabs. The source is
+a flag, a variable, _FILE_:_LINE_ or *default*, in that order of precedence. An unset setting has *-* in both columns, and a
+secret key is shown as _(secret)_.
 
 # OPTIONS
 
 *--json*
-	Print JSON Lines: an object a setting with _name_ and, if it has a value, _value_ and
-	_from_.
+	Print JSON Lines with each setting's _name_ and, if it is set, _value_ and _from_.
 
 ; include keyspace
 
@@ -39,15 +35,12 @@ or *default*.
 	Done.
 
 *2*
-	A setting is unknown or malformed, in the file, the environment or a flag; the message
-	names the file and line. Or: bad usage.
+	The usage is wrong, or a setting is unknown or malformed. The message names the file and line.
 
 *8*
 	The file cannot be read, or stdout cannot be written.
 
 # EXAMPLES
-
-Which timeout does this shell use, and why?
 
 ```
 $ kv-config client.timeout

@@ -130,72 +130,17 @@ returns something older than a get that ended before it began. In an lww keyspac
 With strict quorums, gets are fresh if R + W > N, and monotonic if 2R > N. With sloppy quorums, they are fresh if R + W > N, under
 the conditions above. Sloppy gets are not monotonic, because they respond before they repair the replicas.
 
-The table is for N = 3. The last two columns say how many replicas may be down while puts or gets still succeed, assuming that
-enough fallbacks are up. Without fallbacks, a sloppy quorum survives the same failures as a strict one.
+A strict put succeeds with up to N - W replicas down, and a strict get with up to N - R. If enough fallbacks are up, a sloppy put
+needs no replica, and a sloppy get needs one. Without fallbacks, a sloppy quorum survives the same failures as a strict one. For
+strict quorums and N = 3, that gives:
 
-[[ *W*
-:[ *R*
-:[ *quorums*
-:[ *fresh*
-:[ *monotonic*
-:[ *puts*
-:[ *gets*
-|  2
-:  2
-:  strict
-:  yes
-:  yes
-:  1
-:  1
-|  3
-:  1
-:  strict
-:  yes
-:  no (history 3)
-:  0
-:  2
-|  1
-:  3
-:  strict
-:  yes
-:  yes
-:  2
-:  0
-|  1
-:  1
-:  strict
-:  no (history 1)
-:  no
-:  2
-:  2
-|  2
-:  2
-:  sloppy
-:  yes, unless a fallback counted
-:  no
-:  3
-:  2
-|  3
-:  1
-:  sloppy
-:  yes, unless a fallback counted
-:  no
-:  3
-:  2
-|  1
-:  3
-:  sloppy
-:  yes, unless a fallback counted
-:  no
-:  3
-:  2
-|  1
-:  1
-:  sloppy
-:  no
-:  no
-:  3
-:  2
+```
+W  R  fresh           monotonic       replicas that may be down
+2  2  yes             yes             1
+3  1  yes             no (history 3)  0 for puts, 2 for gets
+1  3  yes             yes             2 for puts, 0 for gets
+1  1  no (history 1)  no              2
+```
 
 If all replicas of a key are down, a sloppy get finds only what the fallbacks have received since. If they lack the key, it is
 *unavailable*, not missing. A refilling replica cannot show that a key is missing either, so the get asks the others, whatever R
@@ -357,7 +302,7 @@ The guarantee has these limits:
 - A scan or dump may show a part of a concurrent transaction. It has every transaction that was acknowledged before it began, and
   never an intent. *kv-backup*(1) keeps each transaction whole.
 - A watch reports each key separately.
-- A transaction fails with exit 3 if the disks lack the room to finish or undo it (*FULL DISK* in *kv-node*(8)).
+- A transaction fails with exit 3 if the disks lack the space to finish or undo it (*FULL DISK* in *kv-node*(8)).
 - If the transaction's _primary_ key, the smallest that it writes, loses its majority during the transaction, the other keys are
   unavailable too. If another key loses it after the commit, the primary serves gets and puts, but no further transaction.
   *kv-dump --r 1* then ignores the intents with a warning, and may show a part of the transaction.
@@ -370,10 +315,10 @@ Timestamps and expiry use the *cluster's time*, the median of the members' clock
 loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last agreed offset. If it has
 none, and the cluster has one or two members, it uses its host's clock.
 
-A member goes by its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks
-from heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter
-of a second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if
-the difference is over a minute. See also *Clocks* in *LIMITS*.
+A member uses its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks from
+heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter of a
+second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if the
+difference is over a minute. See also *Clocks* in *LIMITS*.
 
 In an lww keyspace, a replica gives a new write a later timestamp than the value that it holds, even if that lies in the future.
 The key therefore stays writable.
@@ -405,9 +350,9 @@ which then stays (*What a sloppy quorum promises*). To rule that out, make all w
 A purge removes tombstones and expired values from the disks. It waits until all replicas have the same record, and no older value
 can come back from a hint, a repair or an absent member. There is no grace period, so a member may be away for any length of time.
 
-- A keyspace's dead records in a partition are purged in about half a minute once they are an eighth of its records there (at
-  least 16) or of its bytes (at least 64 KiB). On a full disk, or at three quarters of the keyspace's size limit, 1 % of its bytes
-  is enough. Fewer wait for up to a day, or for *kv-repair-now --reclaim*.
+- A keyspace's tombstones and expired values (*dead records*) in a partition are purged in about half a minute once they are an
+  eighth of its records there (at least 16) or of its bytes (at least 64 KiB). On a full disk, or at three quarters of the
+  keyspace's size limit, 1 % of its bytes is enough. Fewer wait for up to a day, or for *kv-repair-now --reclaim*.
 - Dead records slow scans, so they are also purged once scans have skipped as many as an eighth of the records there (at least
   256). Only pages with dozens of dead records count.
 - An expired value counts as dead within a further eighth of its ttl. It keeps its bytes until it is purged or replaced by a

@@ -25,7 +25,8 @@ binary and checksummed (*kv-format*(5)), and is never written to a terminal.
 A dump is not a snapshot: it may or may not include concurrent writes and deletes, and may have only a part of a transaction.
 A key that exists the whole time is included exactly once. *kv-dump* needs about 100 MiB of memory.
 
-Always check the exit code: a failed run leaves a truncated dump, which *kv-restore* reports as an error.
+Always check the exit code, with *pipefail* in a pipeline: a failed run leaves a truncated dump, which *kv-restore* reports as an
+error.
 
 ## Which replicas are read
 
@@ -107,13 +108,6 @@ Look up keys in yesterday's backup:
 
 ```
 $ kv-dump --from /var/backups/kv --as-of yesterday --prefix user:7 --jsonl
-```
-
-Dump one prefix and compress it. Without *pipefail*, a failed dump would replace the previous one.
-
-```
-$ set -o pipefail
-$ kv-dump --prefix user: | zstd >users.new && mv users.new users.zst
 ```
 
 Copy a keyspace to another cluster, or to another keyspace:

@@ -114,12 +114,6 @@ If several apply, 8 takes precedence over 2, and 2 over 6.
 /var/lib/kv/member-1/node: findings 1; rows of metadata 41, tables 27, blocks 93114, entries 8214103, log segments 4, log records 1822
 ```
 
-List the damaged files:
-
-```
-$ kv-fsck --json DIR | jq -r 'select(.finding == "corrupt") | .file' | sort -u
-```
-
 # SEE ALSO
 
 *kv*(7), *kv-node*(8), *kv-repair-now*(1), *kv-format*(5), *kv-sst*(1), *kv-log*(1)

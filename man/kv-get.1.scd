@@ -147,12 +147,6 @@ Read many keys:
 $ kv-scan --prefix cart: --keys -0 | kv-get -0 - >carts
 ```
 
-Test whether a key exists:
-
-```
-$ if kv-get session:9 >/dev/null; then echo yes; fi
-```
-
 # SEE ALSO
 
 *kv*(7), *kv-put*(1), *kv-del*(1), *kv-scan*(1), *kv-explain*(1), *kv-consistency*(7)

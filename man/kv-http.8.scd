@@ -208,10 +208,10 @@ These routes and the console need only the role _read_. They share one survey, w
 
 # THE CONSOLE
 
-The page at _/_ shows the verdict, advice and members of *kv-status*(1), the ring, charts of request rates and latency, and the
-keyspaces. It refreshes about once a second, and warns if that fails or its data is over seven seconds old. It loads nothing from
-other hosts, and cannot change the cluster. If the gateway has a token, the page asks for it and keeps it until the tab is
-closed. The routes below _/console/_ are meant only for this page.
+The page at _/_ shows the report of *kv-status*(1), the ring, request rates, latencies and keyspaces. It refreshes about once a
+second, and warns if that fails or its data is over seven seconds old. It loads nothing from other hosts, and cannot change the
+cluster. If the gateway has a token, the page asks for it and keeps it until the tab is closed. The routes below _/console/_ are
+meant only for this page.
 
 In the ring, the partitions run clockwise. Each band is one replica in its member's colour, the first outermost. Hatched replicas
 are on members that are down, and a mark on the rim shows a move. A keyspace's keys and size count one replica, before
@@ -408,8 +408,6 @@ $ curl -f 'localhost:7080/v1/default/?prefix=greet&expiry' >keys.jsonl
 $ curl --fail-with-body --data-binary @keys.jsonl \\
     'localhost:7080/v1/accounts/?keep-expiry' >rejects.jsonl
 ```
-
-*kv-cluster up 3 --http 7080* starts a throwaway cluster with a gateway.
 
 # SEE ALSO
 

@@ -123,13 +123,6 @@ copied into keyspace redis: hash 1, set 2, string 2001
 left behind: stream 1
 ```
 
-Copy only the sessions of database 2:
-
-```
-$ kv-keyspace create sessions --kind cp --transactions
-$ kv-import-redis cache1 --database 2 --match 'session:*' --keyspace sessions
-```
-
 # SEE ALSO
 
 *kv*(7), *kv-redis*(8), *kv-keyspace*(1), *kv.toml*(5)

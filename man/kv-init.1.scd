@@ -77,14 +77,6 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 # EXAMPLES
 
 ```
-$ kv-init --member 1=ipc:///run/kv/member-1/gossip.sock \\
-          --member 2=ipc:///run/kv/member-2/gossip.sock \\
-          --member 3=ipc:///run/kv/member-3/gossip.sock
-```
-
-Over tcp, then waiting until clients are served:
-
-```
 $ kv-init --member 1=tcp://127.0.0.1:7001 --member 2=tcp://127.0.0.1:7011 \\
           --member 3=tcp://127.0.0.1:7021
 $ KV_ENDPOINT=tcp://127.0.0.1:7003 kv-wait --ready

@@ -15,8 +15,8 @@ kv-keyspace - create, change, empty, drop, list and show keyspaces
 
 # DESCRIPTION
 
-A keyspace is a set of keys with its own settings: its kind, its number of replicas (N), and the number of replicas that a read
-(R) and a write (W) wait for. Every cluster starts with the keyspace *default*.
+A keyspace is a set of keys with its own kind, number of replicas (N), and quorums for reads (R) and writes (W). Every cluster
+starts with the keyspace *default*.
 
 *create*
 	Creates a keyspace. Its name has 1 to 64 of the characters A-Z a-z 0-9 \_ . - and must not begin with . or -.
@@ -291,7 +291,6 @@ $ kv-keyspace create carts --n 3 --w 1
 $ kv-keyspace create accounts --kind cp --transactions
 $ kv-keyspace create bills --placement dc1=2,dc2=1
 $ kv-keyspace alter default --n 3
-$ kv-keyspace alter bills --placement dc1=2,dc3=1
 $ kv-keyspace show carts --json | jq .w
 ```
 

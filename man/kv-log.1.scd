@@ -16,9 +16,8 @@ what was written last. It writes nothing. *kv-format*(5) describes the format.
 _DIR_ is the kv-node's directory (the _node_ subdirectory of a member), or a copy of it. *kv-log* reads all segments, oldest first, and checks
 them against each other and against the metadata. It refuses the directory if the kv-node is running.
 
-_FILE_ is one segment, _NNNNNN.log_. Do not rename it, because its checksums depend on its number. It is checked alone, so a missing segment or
-a truncated end goes unnoticed. The salt of the checksums then comes from the segment's header, which has its own checksum. If the header is damaged, use *--meta* to read
-the remaining records. With _DIR_, the salt comes from the metadata.
+_FILE_ is one segment, _NNNNNN.log_. Do not rename it, because its checksums depend on its number. It is checked alone, so a
+missing segment or a truncated end goes unnoticed. If its header is damaged, use *--meta* to read the records.
 
 # WHAT TO DO
 
@@ -36,8 +35,8 @@ By default, *kv-log* prints a line for each segment, whose last field is one of 
 	Damage to the very last writes can look like a torn tail; see *LIMITS* in *kv-fsck*(1).
 
 *damaged*
-	Records are damaged or missing although they were synced, as a later record, the next segment, the manifest or a clean stop shows. Or the
-	header or another part of the segment is damaged, or a sector cannot be read. A finding says which. kv-node still replays the valid records after the damage.
+	Synced records are damaged or missing, or another part of the segment is damaged or unreadable. A finding says which. kv-node
+	still replays the valid records after the damage.
 
 	Check the disk, and follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the segment.
 
@@ -112,12 +111,6 @@ If several apply, 8 takes precedence over 2, and 2 over 6.
 ```
 $ kv-log /var/lib/kv/member-1/node
 /var/lib/kv/member-1/node/000017.log	4194304	1671	1670	9066	10735	4193208	clean
-```
-
-Print the last operation:
-
-```
-$ kv-log --operations --json DIR | tail -n 1 | jq .
 ```
 
 # SEE ALSO

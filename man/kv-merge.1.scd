@@ -85,12 +85,10 @@ The merged value gets the latest expiry time of the siblings. It never expires i
 
 # EXAMPLES
 
-Merge JSON arrays, JSON objects, and sets of lines:
+Merge JSON arrays:
 
 ```
 $ kv-merge cart:7 --with 'jq -s "add | unique"'
-$ kv-merge profile:7 --with 'jq -s add'
-$ kv-merge tags:7 --with 'sort -u'
 ```
 
 Keep the largest binary value:

@@ -56,7 +56,6 @@ The first run may lack the sizes of some keyspaces, which are counted only on de
 
 ```
 $ kv-metrics | grep ^kv_cluster_
-$ kv-metrics --describe | grep kv_requests_total
 $ systemctl enable --now kv-metrics.socket && curl -s 127.0.0.1:9707
 ```
 

@@ -78,8 +78,8 @@ on all interfaces instead in two cases:
 - The name resolves to 127.0.1.1, as Debian and Ubuntu arrange in _/etc/hosts_. To listen on one interface only, put the host's
   real address there.
 
-The second case is logged as _name\_is\_loopback_, and is harmless. A name that resolves only to other loopback addresses is
-logged in the same way, and must be corrected, because no other host can connect.
+The second case is logged as _name\_is\_loopback_, and is harmless. For any other loopback address, that event means that no other
+host can connect, so correct the name.
 
 If the name is unknown, or a literal address is on no interface, the daemon logs it and exits 3. systemd restarts it every second,
 so an address may appear late, as with DHCP or a VPN.
@@ -110,7 +110,7 @@ silent for the patience. The member must then answer 3 large probes, or up to 50
 Meanwhile:
 
 - A client with routing uses other coordinators. It treats at most half of them in this way.
-- If the stalls have gone on for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.
+- If the stalls have lasted for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.
   Writes still go to every replica, and no fallback counts earlier than usual.
 - From a coordinator's third stall on, *kv-status*(1) names the member, unless several are silent without TCP timeouts.
 
@@ -159,9 +159,9 @@ dropped, and their requests time out. If messages that have only begun to arrive
 coordinator's memory, the connections with the largest are closed.
 
 A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is less.
-At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which tells them
-from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for twelve seconds. Unix
-sockets may take half of the open files; a new connection then replaces the one that has been idle longest.
+At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which
+distinguishes them from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for
+twelve seconds. Unix sockets may take half of the open files; a new connection then replaces the one that has been idle longest.
 
 _kv\_coordinator\_connections\_dismissed\_total_ and _kv\_node\_connections\_dismissed\_total_ count the connections that these
 rules close.

@@ -116,16 +116,6 @@ All of these but *--help* and *--version* are for *plan*.
 
 # EXAMPLES
 
-Members 2 and 3 of three are lost:
-
-```
-host1# systemctl stop kv.target
-host1# kv-recover state >1.state
-host1# kv-recover plan 1.state --lost 2,3 --output recovery
-host1# kv-recover apply recovery
-host1# systemctl start kv.target
-```
-
 All members are on this host, and their kv.toml files have new endpoints:
 
 ```

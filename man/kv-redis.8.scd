@@ -12,7 +12,7 @@ kv-redis - let Redis clients use a kv cluster
 
 kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline commands), and carries out each command as a
 client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies
-of Redis 7.0. It is made for sessions, caches, locks and rate limits. It is no job queue or message broker.
+of Redis 7.0. It is made for sessions, caches, locks and rate limits. It is not a job queue or message broker.
 
 It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
 fails, the gateway switches to another, and the application's connections stay open.
@@ -172,9 +172,9 @@ If the cache is still at its size limit after the first deletes, the list does n
 # SCRIPTS
 
 A script can call all commands that name their keys, and PING, ECHO and TIME. With transactions it can also call SCAN and KEYS.
-*Their result is no snapshot*: it has the script's own changes and every key that exists throughout, but a key that another client
-adds meanwhile may be missing. If another gateway changes one of its keys at the same time, the script runs again on the new
-values; only the last run takes effect.
+*Their result is not a snapshot*: it has the script's own changes and every key that exists throughout, but a key that another
+client adds meanwhile may be missing. If another gateway changes one of its keys at the same time, the script runs again on the
+new values; only the last run takes effect.
 
 Without transactions, a script can use only the one key that it declares. With them, it may also use undeclared keys, which is
 slower: they look absent until the gateway has read them and runs the script again. A script that fails on absent keys thus needs
@@ -310,7 +310,7 @@ after a timeout or a lost connection, as they do with Redis. Turn that off where
 :  nothing
 
 The metric _kv\_redis\_limit\_refusals\_total_ counts the errors LIMIT by these names, and the warning _limit\_reached_ names the
-cure.
+remedy.
 
 Raise _value\_bytes\_max_ on all members first, and then in the gateway's file. An expiry after the start of the year 2200 is cut
 to that.
@@ -406,8 +406,6 @@ databases = ["sessions", "cache"]
 caches = ["cache"]
 metrics = "tcp://127.0.0.1:9708"
 ```
-
-*kv-cluster up 3 --redis 6379* starts a throwaway cluster with a gateway.
 
 # SEE ALSO
 

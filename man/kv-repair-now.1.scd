@@ -11,8 +11,8 @@ kv-repair-now - compare the replicas of partitions now, or reclaim disk space no
 
 # DESCRIPTION
 
-*kv-repair*(8) compares the replicas of all partitions every few seconds, and repairs those that differ. This command starts a comparison at once, and returns when each replica has been
-proven equal to the others. Use it before you stop a member for a long time, or after you have restored files.
+*kv-repair-now* makes *kv-repair*(8) compare and repair the replicas at once, and returns when all are proven equal. Use it before
+you stop a member for a long time, or after you have restored files.
 
 Clients can keep writing. If a replica lacks a write that was made meanwhile, it is compared again.
 
@@ -92,8 +92,6 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 # EXAMPLES
 
 ```
-$ kv-repair-now
-$ kv-repair-now --keyspace carts --json
 $ kv-repair-now --verify --member 3
 $ kv-repair-now --show | awk '$4 == "-" || $4 + 0 > 60'
 $ kv-repair-now --reclaim

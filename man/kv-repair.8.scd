@@ -56,9 +56,9 @@ The kv-repair of the lowest running member leads the moves after members have jo
 (*kv-keyspace*(1)). It also looks for due purges every ten seconds (*kv-consistency*(7)). From 16 members on, up to eight share
 the purges.
 
-While clients are active, purges work for a fifth of the time. They stop resting if they fall behind, if a third of a member's
-data is dead, if its disk is full, or if a keyspace nears its size limit. They then take processor time from the clients, so
-that dead data stays bounded at any rate of writes.
+While clients are active, purges work for a fifth of the time. They run continuously if they fall behind, if a third of a member's
+data is dead, if its disk is full, or if a keyspace nears its size limit. They then take processor time from the clients, so that
+dead data stays bounded at any rate of writes.
 
 # OPTIONS
 

@@ -183,13 +183,6 @@ only after a failure, and counts only the keys that differed.
 
 # EXAMPLES
 
-Show the plan for the newest backup, and then restore all of it:
-
-```
-$ kv-restore --from /var/backups/kv --dry-run
-$ kv-restore --from /var/backups/kv
-```
-
 Restore only the missing keys of a dump, and save the position in case of an interruption:
 
 ```

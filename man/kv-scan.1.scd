@@ -186,10 +186,9 @@ a queue can skip them with *--from*.
 
 # EXAMPLES
 
-Count the users, and export two of their fields to a spreadsheet:
+Export two fields of each user to a spreadsheet:
 
 ```
-$ kv-scan --count --prefix user:
 $ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 

@@ -30,8 +30,9 @@ Without *--founders* and *--join*, run *kv-init*(1) or *kv-member add* afterward
 	The machine. No two replicas of a key are put on members with the same one. The default is this host's name.
 
 *--if-absent*
-	If the member's file exists with the labels, weight, endpoints and seeds of these options, go on with it. Otherwise name the difference. Further settings in
-	the file do not count, nor do the seeds of a founder with *--seed*, or of a later member with *--founders*. *--founders* and *--join* imply this option.
+	If the member's file exists with the labels, weight, endpoints and seeds of these options, use it. Otherwise name the difference.
+	Further settings in the file do not count, nor do the seeds of a founder with *--seed*, or of a later member with *--founders*.
+	*--founders* and *--join* imply this option.
 
 *--timeout* _TIME_
 	Wait this long for the other founders or for the seeds, as in _90s_ or _10m_. If they do not answer, exit 3. The default is 10s.

@@ -15,15 +15,11 @@ kv-sst - inspect and verify SSTables
 Use *kv-sst* to look inside an SSTable, or to verify tables when *kv-fsck*(1) cannot, because the kv-node is running or its metadata is
 damaged. It writes nothing. If a table is damaged, follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the file.
 
-_FILE_ is a table of a *kv-node*(8), named _NNNNNN.sst_. It may be anywhere, because no other file is needed. Tables never change, so it is safe to
-read those of a running kv-node, although a compaction may remove one at any time.
+_FILE_ is a table of a *kv-node*(8), named _NNNNNN.sst_. No other file is needed. It is safe to read a running kv-node's tables,
+although a compaction may remove one.
 
-*kv-sst* always reads and verifies the whole file. It checks that:
-
-- each block has a valid checksum, and every byte belongs to a block or the footer;
-- the entries are in order;
-- the block's hash index and the Bloom filter find each key;
-- the properties match the entries.
+*kv-sst* always reads and verifies the whole file. It checks the checksums, the order of the entries, the hash indexes, the
+filters and the properties, and that every byte belongs to a block or the footer.
 
 It reports each finding on stderr with the file and the block's offset, and still prints what it can read. Only *kv-fsck*(1) compares tables with
 the manifest. *kv-format*(5) describes the format.
@@ -125,12 +121,6 @@ List the damaged tables:
 
 ```
 $ kv-sst --verify --json *.sst | jq -r 'select(.findings > 0) | .file'
-```
-
-Print the size of each level:
-
-```
-$ kv-sst /var/lib/kv/member-1/node | awk -F '\\t' '{ bytes[$2] += $3 } END { for (l in bytes) print l, bytes[l] }'
 ```
 
 Find the entries of the key _cart:7_:

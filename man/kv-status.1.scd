@@ -136,9 +136,7 @@ A _trouble:_ line reports a problem that needs an admin:
 # EXAMPLES
 
 ```
-$ kv-status
 $ kv-status --check
-$ kv-status --json | jq -r '.disagreements[]'
 $ kv-status --json | jq '.members[] | {member, memory: .storage.memory}'
 ```
 

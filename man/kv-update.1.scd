@@ -109,12 +109,6 @@ Get a number that no other client gets:
 $ ticket=$(kv-update tickets --add 1 --print)
 ```
 
-Subtract from a balance, but only if it exists:
-
-```
-$ kv-update balance:7 --if-present --add -4.95
-```
-
 Make a session expire one hour from now:
 
 ```

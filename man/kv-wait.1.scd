@@ -37,31 +37,24 @@ The cluster is *settled* when it is ready, and:
 Paused moves keep it waiting until *kv-member resume*. A client without the admin role (*kv-access*(1)) sees only moves that have begun. While clients write, replicas are never equal
 at one instant. It then suffices that all were compared and repaired since the wait began, which takes some seconds. *kv-wait* does not see damage in data that nobody has read; *kv-repair-now --verify* finds that.
 
-The cluster is *idle* when it is settled, and every kv-node and kv-repair reports that it has no background work left. No flush, compaction or purge is
-running or due, obsolete tables and the data of moved partitions and dropped keyspaces are removed, and the checks that follow damage
-have ended. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files then stay as
-they are until the next write, expiry or daily sweep. A cluster that clients write to does not become idle.
+The cluster is *idle* when it is settled, and no flush, compaction, purge, removal of obsolete data or check after damage is
+running or due. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files
+then stay as they are until the next write, expiry or daily sweep. A cluster that clients write to does not become idle.
 
 *--idle* waits for work, but causes none. A memtable that is too small to be worth a flush stays in the log, and a few deleted records stay until the
 daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
 30 seconds, and one more for each thousand records. Tests shorten such times with *timer_speedup* (*kv.toml*(5)).
 
-A cluster with a known loss does not settle until an admin runs *kv-member accept-loss*. *kv-wait* names the partitions.
+A cluster does not settle while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of the voters or more have
+lost their directories. After a known loss, whose partitions *kv-wait* names, it needs *kv-member accept-loss*.
 
-If the cause is one that waiting cannot remove, such as too few hosts, a full disk or a split network, *kv-wait* prints it first, in the
-words of *kv-status*(1). It also prints such a cause after every ten seconds of waiting, and waits on in case somebody removes it. A cluster is also not settled while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of
-the voters or more have lost their directories.
+If waiting cannot remove the cause, as with too few hosts, a full disk or a split network, *kv-wait* prints it first, repeats it
+every ten seconds, and keeps waiting.
 
 # OPTIONS
 
-*--ready*
-	Wait until the cluster is ready.
-
-*--settled*
-	Wait until the cluster is settled.
-
-*--idle*
-	Wait until the cluster is idle.
+*--ready*, *--settled*, *--idle*
+	Wait until the cluster is in this state.
 
 *--member* _N_
 	Ask only about this member, as a readiness probe must. It is ready when it is in the cluster, its four daemons serve, and the voters have confirmed its

@@ -65,7 +65,7 @@ replicas as a get needs, or one replica with sloppy quorums. Unless R is _local-
 watched keys' replicas and fallbacks.
 
 If too few answer for more than a few seconds, as in a split network, the watch tries its other endpoints. If none is better, it
-warns that changes may be late, and goes on printing the changes that it can see. It tries the others again every 30 seconds, which
+warns that changes may be late, and keeps printing the changes that it can see. It tries the others again every 30 seconds, which
 delays those changes by up to five seconds.
 
 # OPTIONS

@@ -20,7 +20,7 @@ Without arguments, *kv* lists the commands by family.
 looks in *KV_BIN*, then in its own installation, then in *PATH*. *kv* is a shell script and adds some milliseconds to each call, so
 use *kv-get* and the others directly in loops.
 
-*kv help* _PAGE_ shows the manual page *kv-*_PAGE_, such as _get_, _node_, _redis_, _http_, _consistency_ or _install_. *kv help toml* shows *kv.toml*(5).
+*kv help* _PAGE_ shows the manual page *kv-*_PAGE_, such as _get_ or _consistency_. *kv help toml* shows *kv.toml*(5).
 
 # OPTIONS
 

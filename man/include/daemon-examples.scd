@@ -12,5 +12,3 @@ $ mkfifo ready
 $ @NAME@ --config member-1/kv.toml --ready-fd 3 3>ready &
 $ read <ready
 ```
-
-*kv-cluster up 3* starts the daemons of three members on one machine.

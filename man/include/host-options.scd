@@ -25,7 +25,7 @@
 	The first of four ports: those of kv-gossip, kv-node, kv-coordinator and kv-repair. The default is 7001. Founders and seeds must have the same.
 
 *--dc* _NAME_, *--rack* _NAME_
-	The data centre and the rack. The replicas of a key are put in different ones, as far as possible.
+	The data centre and the rack, over which kv spreads each key's replicas.
 
 *--weight* _W_
 	The member's share of the data, relative to the others'. The default is 1.
