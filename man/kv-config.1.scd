@@ -11,8 +11,8 @@ kv-config - show each setting, its value and where it came from
 # DESCRIPTION
 
 *kv-config* prints a line for every setting, or for those named, with its name, value and source, separated by tabs. The source is
-a flag, a variable, _FILE_:_LINE_ or *default*, in that order of precedence. An unset setting has *-* in both columns, and a
-secret key is shown as _(secret)_.
+a flag, a variable, _FILE_:_LINE_ or *default*, in that order of precedence. An unset setting has *-* as its value and source, and
+a secret key is shown as _(secret)_.
 
 # OPTIONS
 
@@ -35,7 +35,7 @@ secret key is shown as _(secret)_.
 	Done.
 
 *2*
-	The usage is wrong, or a setting is unknown or malformed. The message names the file and line.
+	The usage is wrong, or a setting is unknown or malformed. For an error in the file, the message names the line.
 
 *8*
 	The file cannot be read, or stdout cannot be written.

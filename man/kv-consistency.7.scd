@@ -131,8 +131,8 @@ With strict quorums, gets are fresh if R + W > N, and monotonic if 2R > N. With 
 the conditions above. Sloppy gets are not monotonic, because they respond before they repair the replicas.
 
 A strict put succeeds with up to N - W replicas down, and a strict get with up to N - R. If enough fallbacks are up, a sloppy put
-needs no replica, and a sloppy get needs one. Without fallbacks, a sloppy quorum survives the same failures as a strict one. For
-strict quorums and N = 3, that gives:
+needs no replica, and a sloppy get needs one to find older values. Without fallbacks, a sloppy quorum survives the same failures
+as a strict one. For strict quorums and N = 3, that gives:
 
 ```
 W  R  fresh           monotonic       replicas that may be down
@@ -259,7 +259,8 @@ get, put and delete takes effect at one moment between its start and its end, an
 majority the key is *unavailable*; it is never stale.
 
 *Conditions.* *kv-put* and *kv-del* accept *--if-absent*, *--if-present* and *--if-context*, and exit with 5 if the condition
-fails. *kv-update*(1) builds atomic updates such as counters on that, and *kv-lock*(1) builds locks.
+fails. *kv-update*(1) builds atomic updates such as counters on that, and *kv-lock*(1) builds locks, whose holders can overlap if
+one is paused past its ttl.
 
 *Unknown outcomes.* After exit 4, the change becomes visible later or never. It is never applied twice.
 
@@ -342,8 +343,8 @@ A delete stores a tombstone. A value with a ttl becomes a tombstone at an instan
 A plain delete removes every value that the replicas report before it is acknowledged, whatever their timestamps. A plain put
 replaces what the minting replica holds, and the values with older timestamps at other replicas.
 
-With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. A sloppy delete or put can miss a value,
-which then stays (*What a sloppy quorum promises*). To rule that out, make all writes strict.
+With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. Unless the conditions in *What a sloppy
+quorum promises* hold, a sloppy delete or put can miss a value, which then stays. To rule that out, make all writes strict.
 
 ## Purges
 

@@ -110,7 +110,7 @@ member, and when nobody does any more. _member\_liveness_ reports a member's new
 
 _DIRECTORY/gossip_
 	The votes, the map and its history, and the members' starts and capabilities (*kv-format*(5)). _DIRECTORY_ is the setting
-	_directory_.
+	_directory_. The voters detect an older copy of it, within the *LIMITS* of *kv-consistency*(7).
 
 ; include daemon-files
 

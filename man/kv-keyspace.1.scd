@@ -173,10 +173,11 @@ A change is refused if a member's version would misread it (*kv-member*(1), *MIX
 All members must be up when the first keyspace gets key groups or transactions. From then on, daemons that lack the feature refuse
 the cluster map, and with key groups so do older admin commands that read it. Older clients can still use the keys.
 
-*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. First drop
-each keyspace with key groups while all members run, or run *alter --no-transactions* until it succeeds. A voter that was down
-keeps the newer map among its votes until it takes part in another change, such as creating a keyspace. Also clear *--read-only*
-and *--protect* first, because versions before 0.4.0 ignore them.
+*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. To go
+below 0.4.0, *alter --no-transactions* must have succeeded for each keyspace that has them. To go below 0.3.0, also drop each
+keyspace with key groups while all members run. A voter that was down keeps the newer map among its votes until it takes part in
+another change, such as creating a keyspace. Also clear *--read-only* and *--protect* first, because versions before 0.4.0 ignore
+them.
 
 A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given; daemons of 0.4.0 then refuse the
 map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for each such

@@ -28,8 +28,8 @@ second, up to 128 members, and disconnects a minute after that load has ended. W
 a member that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
 *Choice.* A frame costs far more than a request in it, so a client with a light load uses few coordinators. It prefers a replica
-on its own host, and otherwise picks members at random, by their weights. Busy clients pick again until the coordinators report
-even loads.
+on its own host, and otherwise picks among the key's replicas by a random, weighted ranking. Busy clients change that ranking
+until the coordinators report even loads.
 
 Some requests go to the key's first replica instead: transactions, contended cp puts, puts in an lww keyspace or from a client
 with few in flight, requests with their own R or W, and those whose quorums need not overlap. In an ap keyspace, a replica on the
