@@ -29,11 +29,15 @@ int main(int argc, char** argv) {
               {"--separator", "CHAR",
                "with --csv: a character, or comma, semicolon or tab (default: detect it)",
                &options.csv.separator},
-              {"--key-column", "COLUMN", "with --csv: the key column's name or number (default: 1)",
+              {"--key-column", "COLUMN",
+               "with --csv: the key column's name or number (default: 1); with --jsonl: store each "
+               "object under this field",
                &options.csv.key_column},
-              {"--key-prefix", "P", "with --csv: put P in front of each key",
+              {"--key-prefix", "P", "with --csv or --key-column: put P in front of each key",
                &options.csv.key_prefix},
-              {"--value-column", "COLUMN", "with --csv: the value column's name or number",
+              {"--value-column", "COLUMN",
+               "with --csv: the value column's name or number; with --jsonl --key-column: the "
+               "value's field",
                &options.csv.value_column},
               {"--verbatim", "",
                "with --csv: keep all spaces, and rows that look like titles or headers",

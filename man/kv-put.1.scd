@@ -53,7 +53,7 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 	Read records from stdin in this format. See *FORMATS*.
 
 *--csv*
-	Read a spreadsheet's rows from stdin. See *CSV*. The next eight options need *--csv*.
+	Read a spreadsheet's rows from stdin. See *CSV*. The next eight options need *--csv*, except as *--key-column* says.
 
 *--header*
 	The first row names the columns, and is not stored.
@@ -63,6 +63,9 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 
 *--key-column* _COLUMN_
 	Take the keys from this column. Give its number, from 1, or with *--header* its name. Default: _1_.
+
+	With *--jsonl*, store each line's whole object under its top-level field of this name, which must be a string or a number.
+	No other field has a meaning then. *--key-prefix* works, too, and *--value-column* chooses a field as the value.
 
 *--key-prefix* _P_
 	Put _P_ in front of each key. A row whose key cell is empty is still rejected.
@@ -167,7 +170,8 @@ ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-sca
 
 With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. With *--header*
 alone, the value is a JSON object that has the other columns as strings. The key column needs no name. If a column's name is a
-number, the name wins over the position.
+number, the name wins over the position. If, say, column 4 has no name or repeats the name _size_, it is stored as _column\_4_ or
+_size\_4_, with a warning. Unnamed columns at the end are stored only in the rows that fill them.
 
 A repeated key often means that *--key-column* is wrong, so *kv-put* warns of repeats among about the last million keys.
 
@@ -191,7 +195,7 @@ In a table without numbers, a title or a second header can go unnoticed. If a gu
 ## Errors
 
 Ambiguous input is refused before anything is stored (exit 2). For example, the separator cannot be determined, the start of
-the input is not UTF-8, or a column of the JSON object has a missing or duplicate name.
+the input is not UTF-8, or *--key-column* gives the name of two columns.
 
 A row is rejected if it has too many cells, is not UTF-8, or has text after a closing quote. So is one with a space before an
 opening quote, unless spaces are being dropped. Without *--short-rows*, a row must have its key and value cells. It needs all

@@ -250,6 +250,7 @@ class CsvReader final : public RecordReader {
       return has_ended_ ? Status() : fail(ErrorKind::invalid, "the header is over 64KiB long");
     KV_TRY(skip_title_sentence());
     names_ = std::move(rows_.front().cells);
+    header_cells_ = names_.size();
     rows_.pop_front();
     while (!names_.empty() && names_.back().empty()) names_.pop_back();
     for (std::string& name : names_) name = std::string(column_name(name));
@@ -259,7 +260,9 @@ class CsvReader final : public RecordReader {
   Result<size_t> find_column(const char* option, const std::string& given) const {
     const std::string prefix = std::string(option) + " " + printable(given) + ": ";
     const auto matches = std::ranges::count(names_, given);
-    if (matches > 1) return fail(ErrorKind::invalid, prefix + "several columns have that name");
+    if (matches > 1)
+      return fail(ErrorKind::invalid,
+                  prefix + "several columns have that name: give the number of one");
     const auto named = static_cast<size_t>(std::ranges::find(names_, given) - names_.begin());
     const uint64_t number = parse_number(given).value_or(0);
     const bool is_number = number >= 1 && number <= width_;
@@ -304,18 +307,34 @@ class CsvReader final : public RecordReader {
                       " columns: use --header to store the others as a JSON object, or name one "
                       "with --value-column");
     }
-    if (!value_column_ && key_column_ != 0 && names_[0].empty())
-      return fail(
-          ErrorKind::invalid,
-          "column 1 has no name in the header, like the index that pandas writes: make it "
-          "the key by leaving --key-column out, export with index=False, or use --value-column");
+    return value_column_ ? Status() : name_members();
+  }
+
+  /// A column without a name, or with that of an earlier one, is named after its number.
+  Status name_members() {
+    members_ = names_;
+    // If only the header ends in separators, a further cell more likely comes from missing quotes.
+    const auto is_as_long = [this](const CsvRow& row) { return row.cells.size() == header_cells_; };
+    if (2 * std::ranges::count_if(rows_, is_as_long) > std::ssize(rows_))
+      for (const CsvRow& row : rows_)
+        if (is_as_long(row)) members_.resize(std::max(members_.size(), row.width()));
+    const std::set<std::string> given(names_.begin(), names_.end());
     std::set<std::string> seen;
-    for (size_t i = 0; !value_column_ && i < width_; ++i)
-      if (i != key_column_ && (names_[i].empty() || !seen.insert(names_[i]).second))
-        return fail(
-            ErrorKind::invalid,
-            "column " + std::to_string(i + 1) +
-                " has no name of its own in the header: give it one, or use --value-column");
+    std::string renamed;
+    for (size_t i = 0; i < members_.size(); ++i) {
+      std::string& name = members_[i];
+      if (i == key_column_ || (!name.empty() && seen.insert(name).second)) continue;
+      const std::string number = std::to_string(i + 1);
+      const std::string fault =
+          "column " + number +
+          (name.empty() ? " has no name" : " repeats the name " + printable(name));
+      name.append(name.empty() ? "column_" : "_").append(number);
+      if (given.contains(name))
+        return fail(ErrorKind::invalid, fault + ", and another is called " + printable(name) +
+                                            ": rename one of them, or use --value-column");
+      renamed += (renamed.empty() ? "" : "; ") + fault + ", and is stored as " + printable(name);
+    }
+    if (!renamed.empty()) warn(renamed);
     return {};
   }
 
@@ -342,7 +361,12 @@ class CsvReader final : public RecordReader {
       return refuse("text follows a closing quote: a quote within quotes is written twice");
     if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");
     const bool is_short = row_.cells.size() < needed_cells();
-    if (is_short || row_.width() > width_)
+    const bool fits_header = row_.cells.size() == header_cells_;
+    if (fits_header && row_.width() > std::max(width_, members_.size()))
+      return refuse("column " + std::to_string(row_.width()) +
+                    " has a value, but no name: give it one in the header, or quote the cell that "
+                    "has a separator");
+    if (is_short || (!fits_header && row_.width() > width_))
       return refuse("the row has " + std::to_string(row_.cells.size()) +
                     (row_.cells.size() == 1 ? " cell, and not " : " cells, and not ") +
                     std::to_string(width_) + (is_short ? advice_for_short_row() : ""));
@@ -355,10 +379,11 @@ class CsvReader final : public RecordReader {
     if (row_.cells.size() < width_ && !options_.csv.short_rows &&
         !std::exchange(has_short_row_, true))
       warn(row_, "lacks cells at its end; such rows are loaded if they have the key and the value");
-    row_.cells.resize(width_);
+    row_.cells.resize(std::max(width_, members_.size()));
     JsonLine object(std::move(object_));
-    for (size_t i = 0; !value_column_ && i < width_; ++i)
-      if (i != key_column_) object.text(names_[i], row_.cells[i]);
+    for (size_t i = 0; i < members_.size(); ++i)
+      if (i != key_column_ && (i < width_ || !row_.cells[i].empty()))
+        object.text(members_[i], row_.cells[i]);
     object_ = object.object();
     const std::string& cell = row_.cells[key_column_];
     // An empty cell must not become a key that is only the prefix.
@@ -386,7 +411,8 @@ class CsvReader final : public RecordReader {
   uint64_t repeated_keys_ = 0, second_header_line_ = 0, unterminated_line_ = 0;
   bool has_skipped_header_ = false, has_padded_key_ = false, has_short_row_ = false;
   std::vector<std::string> names_;
-  size_t width_ = 2, key_column_ = 0;
+  std::vector<std::string> members_;  ///< The names in the JSON object, if the value is one.
+  size_t width_ = 2, key_column_ = 0, header_cells_ = 0;
   std::optional<size_t> value_column_;  ///< None: a JSON object of all but the key.
 };
 

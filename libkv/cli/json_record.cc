@@ -190,7 +190,7 @@ std::string unquoted(const std::string& json) {
 
 /// Numbers keep their digits, which a parser would round. REQUIRES: `object` is a valid JSON
 /// object.
-JsonMemberList members_of_valid(BytesView object) {
+JsonMemberList members_of_valid(BytesView object, bool keeps_quotes = false) {
   JsonMemberList members;
   std::string name, text;
   size_t depth = 1;
@@ -203,8 +203,9 @@ JsonMemberList members_of_valid(BytesView object) {
       name = std::exchange(text, "");
     } else if (depth == 0 || (depth == 1 && c == ',')) {
       if (!text.empty())
-        members.emplace_back(unquoted(name),
-                             text == "null" ? std::nullopt : std::optional(unquoted(text)));
+        members.emplace_back(
+            unquoted(name),
+            text == "null" ? std::nullopt : std::optional(keeps_quotes ? text : unquoted(text)));
       text.clear();
     } else if (std::strchr(" \t\r\n", c) == nullptr) {
       text += object.substr(at, end - at);
@@ -221,18 +222,54 @@ std::map<std::string, std::string> without_nulls(JsonMemberList list) {
   return members;
 }
 
+bool is_json_object(BytesView object) {
+  const std::string text = without_numbers(object);
+  const size_t first = text.find_first_not_of(" \t\r\n");
+  return first != std::string::npos && text[first] == '{' && text.find('\0') == std::string::npos &&
+         nlohmann::json::accept(text);
+}
+
+Result<std::string> sole_member(const JsonMemberList& members, const std::string& name) {
+  const auto refuse = [&](const char* why) {
+    return fail(ErrorKind::invalid, "the field \"" + name + "\" " + why);
+  };
+  const auto is_named = [&](const auto& member) { return member.first == name; };
+  const auto found = std::ranges::find_if(members, is_named);
+  if (found == members.end()) return refuse("is missing");
+  if (std::any_of(found + 1, members.end(), is_named)) return refuse("occurs twice");
+  if (!found->second) return refuse("is null");
+  return *found->second;
+}
+
 }  // namespace
+
+Result<JsonRecord> parse_keyed_object(BytesView line, const std::string& key_name,
+                                      const std::optional<std::string>& value_name) {
+  if (!is_json_object(line))
+    return fail(ErrorKind::invalid, is_utf8(line) ? "not a valid JSON object"
+                                                  : "the line is not UTF-8 (iconv converts it)");
+  const JsonMemberList members = members_of_valid(line, true);
+  KV_ASSIGN(const std::string key, sole_member(members, key_name));
+  if (key[0] != '"' && key[0] != '-' && !is_digit(key[0]))
+    return fail(ErrorKind::invalid,
+                "the field \"" + key_name +
+                    "\" is no string or number: choose another, or flatten it with jq");
+  JsonRecord record;
+  record.key = unquoted(key);
+  if (value_name) {
+    KV_ASSIGN(record.value, sole_member(members, *value_name).map(unquoted));
+  } else {
+    record.value = line.substr(0, line.rfind('}') + 1).substr(line.find('{'));
+  }
+  return record;
+}
 
 Result<std::map<std::string, std::string>> json_members(BytesView object) {
   return json_member_list(object).map(without_nulls);
 }
 
 Result<JsonMemberList> json_member_list(BytesView object) {
-  const std::string text = without_numbers(object);
-  const size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string::npos || text[first] != '{' || text.find('\0') != std::string::npos ||
-      !nlohmann::json::accept(text))
-    return fail(ErrorKind::invalid, "the value is not a JSON object");
+  if (!is_json_object(object)) return fail(ErrorKind::invalid, "the value is not a JSON object");
   return members_of_valid(object);
 }
 

@@ -26,6 +26,11 @@ struct JsonRecord {
 /// A "value" that is no string is taken as compact JSON text, and so is a "key" that is a number.
 Result<JsonRecord> parse_json_record(BytesView line, bool value_required);
 
+/// Makes a record of any object. The key is the member `key_name`, which must be a string or a
+/// number. The value is the member `value_name`, or else the whole object as it is written.
+Result<JsonRecord> parse_keyed_object(BytesView line, const std::string& key_name,
+                                      const std::optional<std::string>& value_name);
+
 /// Returns the members of a JSON object: strings as their text, and others as compact JSON. Those
 /// that are null are left out. Errors: invalid.
 Result<std::map<std::string, std::string>> json_members(BytesView object);

@@ -11,6 +11,8 @@
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/foreign_exports.h"
 #include "libkv/cli/json_record.h"
+#include "libkv/cli/message.h"
+#include "libkv/cli/recent_keys.h"
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/tsv_text.h"
 #include "libkv/cli/units.h"
@@ -294,8 +296,8 @@ class JsonLinesReader final : public LineReader {
     const bool is_array = line[first] == '[' && (ends || line[second] == '{');
     const BytesView ahead = scanner_.ahead();
     const auto advice = advice_for_export(ends ? ahead : line);
-    const bool is_of_etcd =
-        line.find("\"kvs\":[") != BytesView::npos && !parse_json_record(line, false);
+    const bool is_of_etcd = !options_.csv.key_column && line.find("\"kvs\":[") != BytesView::npos &&
+                            !parse_json_record(line, false);
     if (advice && (is_array || ends || is_of_etcd))
       return fail(ErrorKind::invalid,
                   "the input is not one record per line, and looks like an export; " + *advice);
@@ -311,9 +313,12 @@ class JsonLinesReader final : public LineReader {
   }
 
   ReadRecord parse(BytesView line) override {
+    if (options_.csv.key_column) return parse_object(line);
     auto parsed = parse_json_record(line, !options_.keys_only);
     if (!parsed) {
-      const auto advice = advice_for_export(line);
+      auto advice = advice_for_export(line);
+      if (!advice && !options_.keys_only && parsed.error().what.starts_with("no \"key\""))
+        advice = "kv-put --key-column FIELD stores each object under one of its fields";
       return bad(parsed.error().what + (advice ? "; " + *advice : ""), line);
     }
     parsed_ = std::move(*parsed);
@@ -331,6 +336,23 @@ class JsonLinesReader final : public LineReader {
   }
 
  private:
+  ReadRecord parse_object(BytesView line) {
+    const CsvOptions& fields = options_.csv;
+    auto parsed = parse_keyed_object(line, *fields.key_column, fields.value_column);
+    if (!parsed) return bad(parsed.error().what, line);
+    parsed_ = std::move(*parsed);
+    if (parsed_.key.empty()) return bad(kEmptyKey, line);
+    parsed_.key.insert(0, fields.key_prefix.value_or(""));
+    ReadRecord record = checked({.key = parsed_.key, .value = parsed_.value}, line);
+    if (!recent_keys_) recent_keys_.emplace();
+    if (std::holds_alternative<KeyValue>(record) && recent_keys_->add(parsed_.key) &&
+        options_.warn && !std::exchange(has_warned_, true))
+      options_.warn(place_text(place_) + ": has the key of an earlier line, " +
+                    printable(parsed_.key) +
+                    ", and replaces that line; --key-column chooses another field");
+    return record;
+  }
+
   /// Other data may have such members, so it is stored all the same.
   void warn_of_export(BytesView line) const {
     const auto advice = advice_for_export(line);
@@ -341,6 +363,7 @@ class JsonLinesReader final : public LineReader {
   }
 
   JsonRecord parsed_;
+  std::optional<RecentKeys> recent_keys_;
   bool has_warned_ = false, has_seen_record_ = false;
 };
 

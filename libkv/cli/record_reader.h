@@ -13,7 +13,8 @@
 
 namespace kv {
 
-/// As the user has given them. A column is a name of the header, or a number from 1.
+/// As the user has given them. A column is a name of the header, or a number from 1. With JSON
+/// Lines, it is the name of a field.
 struct CsvOptions {
   bool header = false;
   std::optional<std::string> separator = {}, encoding = {}, key_column = {}, value_column = {};
@@ -21,10 +22,6 @@ struct CsvOptions {
   bool verbatim =
       false;  ///< Spaces stay, and no row of several cells is taken for a title or header.
   bool short_rows = false;  ///< The cells that are missing at the end of a row count as empty.
-  bool any() const {
-    return header || separator || encoding || key_column || value_column || key_prefix ||
-           verbatim || short_rows;
-  }
 };
 
 struct ReaderOptions {

@@ -127,6 +127,23 @@ expiry_of() {
   grep -q 'belongs to another input' err
 }
 
+@test "exported objects are stored under a named field, and those without a usable one are rejected" {
+  use_shared_cluster 1 --partitions 4
+  local first='{"n": {"id":2}, "id":12345678901234567890123,"key":"k","ttl":5}'
+  printf '%s\r\n' "$first" '{"id":"\u00e4","n":"x"}' '{"n":1}' '{"id":null}' '{"id":{"a":1}}' '{"id":""}' \
+    '{"id":1,"id":2}' '{"id":3' >export
+  assert_exit 2 kv-put --jsonl --key-column id --key-prefix b: --rejects bad <export
+  assert_equal "$(kv-scan --keys | paste -sd ' ')" 'b:12345678901234567890123 b:ä'
+  assert_equal "$(kv-get b:12345678901234567890123)" "$first"
+  assert_equal "$(jq .record bad | paste -sd ' ')" '3 4 5 6 7 8'
+  assert_exit 0 kv-put --jsonl --key-column id --value-column n <<<$'{"id":1,"n":"a"}\n{"id":"1","n":"b"}'
+  grep -q 'line 2: has the key of an earlier line' err
+  assert_equal "$(kv-get 1)" b
+  assert_exit 2 kv-put --jsonl <<<'{"id":1}'
+  grep -q -- --key-column err
+  assert_exit 2 kv-put --jsonl --key-prefix b: <<<'{"key":"a","value":"b"}'
+}
+
 @test "kv-update --print hands out each number once" {
   use_shared_cluster 1 --partitions 4
   kv-keyspace create "$KV_KEYSPACE-numbers" --kind cp

@@ -191,10 +191,16 @@ ExitCode put_stream(Session& session, const PutOptions& options, const Messages&
 Status check_format(const PutOptions& options, int formats) {
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
   if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
-  if (options.csv.any() && !options.is_csv)
+  const CsvOptions& csv = options.csv;
+  if (!options.is_csv &&
+      (csv.header || csv.verbatim || csv.short_rows || csv.separator || csv.encoding))
+    return usage("--header, --verbatim, --short-rows, --separator and --encoding need --csv");
+  if (!options.is_csv && !(options.json_lines && csv.key_column) &&
+      (csv.key_column || csv.key_prefix || csv.value_column))
     return usage(
-        "--header, --verbatim, --short-rows, --separator, --key-column, --key-prefix, "
-        "--value-column and --encoding need --csv");
+        "--key-column, --key-prefix and --value-column need --csv, or --jsonl with --key-column");
+  if (csv.key_column && (options.keep_expiry || options.files))
+    return usage("--key-column excludes --keep-expiry and --files");
   if (options.is_csv && options.files) return usage("--files and --csv exclude each other");
   if (options.keep_expiry && !options.json_lines) return usage("--keep-expiry needs --jsonl");
   return check_csv_options(options.csv);

@@ -67,7 +67,10 @@ TEST(Csv, AmbiguousInputIsRefusedWithTheCure) {
   EXPECT_TRUE(csv_is_refused("a,1,2\nb,3,4\n", "--value-column"));
   EXPECT_TRUE(csv_is_refused("a,\xfc\n", "--encoding"));
   EXPECT_TRUE(csv_is_refused("a,1\nb,\"cut\n", "never closed"));
-  EXPECT_TRUE(csv_is_refused("id,x,x\n1,2,3\n", "no name of its own", {.header = true}));
+  EXPECT_TRUE(
+      csv_is_refused("id,x,x,x_3\n1,2,3,4\n", "column 3 repeats the name x", {.header = true}));
+  EXPECT_TRUE(
+      csv_is_refused("id,x,x\n1,2,3\n", "x: several columns", {.header = true, .key_column = "x"}));
   EXPECT_TRUE(csv_is_refused("id,x\n1,2\n", "id, x", {.header = true, .key_column = "ID"}));
 }
 
@@ -201,7 +204,18 @@ TEST(Csv, TheUnnamedIndexOfPandasCanBeTheKey) {
   EXPECT_EQ(read_csv(",0,1\n7,a,b\n8,c,d\n", {.header = true, .value_column = "1"}, &warnings),
             (Lines{"7=b", "8=d"}));
   EXPECT_NE(warnings.find("name of column 3"), std::string::npos);
-  EXPECT_TRUE(csv_is_refused(input, "index=False", {.header = true, .key_column = "city"}));
+  EXPECT_EQ(read_csv(input, {.header = true, .key_column = "city"})[0],
+            R"(Rome={"column_1":"0","size":"3"})");
+}
+
+TEST(Csv, RepeatedAndEmptyNamesLoseNoCell) {
+  std::string warnings;
+  EXPECT_EQ(read_csv("id,x,,x\na,1,2,3\nid,x,,x\n", {.header = true}, &warnings),
+            Lines{R"(a={"x":"1","column_3":"2","x_4":"3"})"});
+  EXPECT_NE(warnings.find("column 4 repeats the name x, and is stored as x_4"), std::string::npos);
+  EXPECT_EQ(read_csv("id,x,y,\na,1,2,\nb,3,4,5\nc,6,7,8,\n", {.header = true}),
+            (Lines{R"(a={"x":"1","y":"2"})", R"(b={"x":"3","y":"4","column_4":"5"})", "!4"}));
+  EXPECT_EQ(read_csv("id,x,y,\na,1,2\nb,3,4\nc,6,7,8\n", {.header = true}).back(), "!4");
 }
 
 }  // namespace
