@@ -38,8 +38,9 @@ foreach room : [
     ['net', ['zmtp']],
     ['client', ['zmtp', 'wire']],
     ['cli', ['base']],
-    ['db', ['client', 'cli']],  # It comes first because it compiles a few files of command.
-    ['command', ['db', 'protocol']],
+    ['frontend', ['client', 'cli']],
+    ['db', ['frontend']],
+    ['command', ['frontend', 'protocol']],
     ['inspect', ['node', 'command']],
     ['recover', ['node', 'gossip', 'command']],
     ['gateway', ['command', 'net']],

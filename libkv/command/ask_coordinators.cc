@@ -7,8 +7,8 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/codec/map_codec.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/report_path.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

@@ -1,4 +1,3 @@
-# The files that kv::Db also needs are listed in ../db/meson.build.
 room_sources += files(
   'backup/backup_chain.cc',
   'backup/changed_keys.cc',
@@ -11,6 +10,7 @@ room_sources += files(
   'bench/bench_figures.cc',
   'bench/workload.cc',
   'bench/zipfian.cc',
+  'bulk/key_scan.cc',
   'bulk/merged_scan.cc',
   'bulk/resume_file.cc',
   'bulk/unordered_scan.cc',

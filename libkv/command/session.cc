@@ -7,9 +7,9 @@
 #include "libkv/base/process_memory.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/ask_coordinators.h"
-#include "libkv/command/client_setup.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/trace_text.h"
+#include "libkv/frontend/client_setup.h"
 
 namespace kv {
 

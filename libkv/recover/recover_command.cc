@@ -14,10 +14,10 @@
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/ask_coordinators.h"
-#include "libkv/command/client_setup.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/client_setup.h"
 #include "libkv/recover/member_directories.h"
 #include "libkv/recover/recovery_files.h"
 

@@ -12,8 +12,8 @@
 
 #include <poll.h>
 
-#include "libkv/command/client_setup.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/client_setup.h"
 
 namespace kv {
 namespace {

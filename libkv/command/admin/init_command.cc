@@ -14,9 +14,9 @@
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/admin/map_wait.h"
 #include "libkv/command/admin/peer_search.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
 #include "libkv/protocol/first_map.h"
 #include "libkv/transport/endpoint.h"
 

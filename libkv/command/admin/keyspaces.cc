@@ -11,12 +11,12 @@
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/map_wait.h"
 #include "libkv/command/admin/repair_command.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
+#include "libkv/frontend/answers.h"
 #include "libkv/model/capabilities.h"
 
 namespace kv {

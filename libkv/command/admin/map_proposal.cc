@@ -4,9 +4,9 @@
 
 #include "libkv/codec/map_codec.h"
 #include "libkv/command/admin/map_wait.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
+#include "libkv/frontend/answers.h"
 #include "libkv/ring/proposal_check.h"
 
 namespace kv {

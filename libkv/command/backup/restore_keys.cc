@@ -10,15 +10,15 @@
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/settled_keys.h"
 #include "libkv/command/bulk/window.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 

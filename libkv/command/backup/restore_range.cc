@@ -7,9 +7,9 @@
 #include "libkv/command/backup/backup_directory.h"
 #include "libkv/command/backup/key_comparison.h"
 #include "libkv/command/backup/live_keys.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 

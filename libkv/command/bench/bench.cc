@@ -8,7 +8,7 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/client/client_pool.h"
-#include "libkv/command/answers.h"
+#include "libkv/frontend/answers.h"
 #include "libkv/model/key_groups.h"
 
 namespace kv {

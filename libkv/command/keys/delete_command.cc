@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "libkv/command/answers.h"
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/bulk_put.h"
 #include "libkv/command/outcome.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

@@ -4,13 +4,13 @@
 
 #include "libkv/cli/output.h"
 #include "libkv/cli/record_reader.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/file_tree.h"
 #include "libkv/command/keys/shown_record.h"
 #include "libkv/command/keys/txn_command.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

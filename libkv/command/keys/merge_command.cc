@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "libkv/cli/output.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/filter.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

@@ -9,12 +9,12 @@
 #include "libkv/cli/byte_source.h"
 #include "libkv/cli/csv_reader.h"
 #include "libkv/cli/units.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/bulk_put.h"
 #include "libkv/command/keys/put_files.h"
-#include "libkv/command/keys/put_ttl.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 

@@ -16,11 +16,11 @@
 #include "libkv/cli/byte_source.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/window.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/outcome.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 

@@ -10,9 +10,9 @@
 #include "libkv/cli/message.h"
 #include "libkv/cli/text_source.h"
 #include "libkv/codec/context_codec.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/keys/put_ttl.h"
-#include "libkv/command/keys/snapshot_change.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/put_ttl.h"
+#include "libkv/frontend/snapshot_change.h"
 
 namespace kv {
 

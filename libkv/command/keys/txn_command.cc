@@ -2,11 +2,11 @@
 
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/filter.h"
-#include "libkv/command/keys/conflict_pause.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/keys/transaction_text.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
+#include "libkv/frontend/conflict_pause.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/model/capabilities.h"
 
 namespace kv {

@@ -6,14 +6,14 @@
 
 #include "libkv/base/random.h"
 #include "libkv/cli/message.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/filter.h"
-#include "libkv/command/keys/conflict_pause.h"
 #include "libkv/command/keys/decimal_sum.h"
-#include "libkv/command/keys/put_ttl.h"
-#include "libkv/command/keys/snapshot_change.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/conflict_pause.h"
+#include "libkv/frontend/put_ttl.h"
+#include "libkv/frontend/snapshot_change.h"
 #include "libkv/model/register.h"
 
 namespace kv {

@@ -10,12 +10,12 @@
 #include "libkv/base/json_text.h"
 #include "libkv/cli/output.h"
 #include "libkv/client/watcher.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/keys/shown_record.h"
 #include "libkv/command/keys/watch_exec.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

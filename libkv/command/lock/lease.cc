@@ -7,9 +7,9 @@
 
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/report_path.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/model/ttl.h"
 
 namespace kv {

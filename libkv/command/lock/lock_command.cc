@@ -9,10 +9,10 @@
 
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/units.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/lock/guarded_command.h"
 #include "libkv/command/lock/lease.h"
 #include "libkv/command/lock/lock_turn.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 

@@ -4,8 +4,8 @@
 
 #include "libkv/cli/message.h"
 #include "libkv/command/keys/decimal_sum.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/model/register.h"
 

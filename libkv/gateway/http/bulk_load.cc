@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "libkv/base/hash.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/keys/bulk_put.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/wire/request_cost.h"
 

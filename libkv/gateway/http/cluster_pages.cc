@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/explanation.h"
 #include "libkv/command/status/metrics_text.h"
+#include "libkv/frontend/missing_keyspace.h"
 #include "libkv/gateway/http/console_status.h"
 #include "libkv/gateway/http/key_requests.h"
 

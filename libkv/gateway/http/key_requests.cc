@@ -4,10 +4,10 @@
 #include "libkv/base/hex.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/codec/context_codec.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/model/register.h"
 
 namespace kv::http {

@@ -7,7 +7,7 @@
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/keys/decimal_sum.h"
-#include "libkv/command/keys/put_ttl.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/gateway/http/console_files.h"
 #include "libkv/model/keyspace.h"
 

@@ -5,9 +5,9 @@
 
 #include "libkv/base/json_text.h"
 #include "libkv/client/watcher.h"
-#include "libkv/command/answers.h"
 #include "libkv/command/keys/scan_command.h"
 #include "libkv/command/keys/watch_command.h"
+#include "libkv/frontend/answers.h"
 #include "libkv/gateway/http/bulk_load.h"
 #include "libkv/gateway/http/key_requests.h"
 

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "libkv/command/bulk/missing_keyspace.h"
-#include "libkv/command/keys/put_ttl.h"
 #include "libkv/command/keys/transaction_text.h"
+#include "libkv/frontend/missing_keyspace.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/gateway/http/key_requests.h"
 
 namespace kv::http {

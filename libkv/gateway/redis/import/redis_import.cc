@@ -8,10 +8,10 @@
 
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
-#include "libkv/command/answers.h"
-#include "libkv/command/bulk/missing_keyspace.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/outcome.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/frontend/missing_keyspace.h"
 #include "libkv/gateway/redis/commands/key_commands.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
 #include "libkv/gateway/redis/import/import_source.h"

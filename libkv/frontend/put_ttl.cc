@@ -1,4 +1,4 @@
-#include "libkv/command/keys/put_ttl.h"
+#include "libkv/frontend/put_ttl.h"
 
 #include <chrono>
 #include <ctime>

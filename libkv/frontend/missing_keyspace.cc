@@ -1,4 +1,4 @@
-#include "libkv/command/bulk/missing_keyspace.h"
+#include "libkv/frontend/missing_keyspace.h"
 
 #include "libkv/cli/message.h"
 

@@ -1,4 +1,4 @@
-#include "libkv/command/answers.h"
+#include "libkv/frontend/answers.h"
 
 namespace kv {
 

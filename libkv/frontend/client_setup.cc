@@ -1,4 +1,4 @@
-#include "libkv/command/client_setup.h"
+#include "libkv/frontend/client_setup.h"
 
 #include <utility>
 

@@ -1,0 +1,7 @@
+room_sources += files(
+  'answers.cc',
+  'client_setup.cc',
+  'missing_keyspace.cc',
+  'put_ttl.cc',
+  'scan_cursor.cc',
+)
