@@ -179,7 +179,8 @@ TEST(TsvFormat, LimitsCountBytesNotEscapes) {
 TEST(JsonLinesFormat, ReportsBadRecordsAndGoesOn) {
   const std::map<std::string, std::string> faults = {
       {R"({"key":"a"})", R"(no "value" or "value_b64")"},
-      {R"({"value":"a"})", R"(no "key" or "key_b64")"},
+      {R"({"value":"a"})",
+       R"(no "key" or "key_b64"; kv-put --key-column FIELD stores each object under one of its fields)"},
       {R"({"key":"a","key_b64":"YQ==","value":""})", R"(both "key" and "key_b64")"},
       {R"({"key":"a","key":"b","value":""})", R"("key" stands twice)"},
 
