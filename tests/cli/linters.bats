@@ -29,18 +29,21 @@ END
 
 commit() {
   git add libkv
-  git -c user.name=test -c user.email=test@localhost commit --quiet --message change
+  git commit --quiet --message change
 }
 
 make_history() {
   command -v git >/dev/null || skip 'git is not installed'
   git init --quiet
+  git config user.name test
+  git config user.email test@localhost
+  touch .clang-tidy
   echo 'an old fault' >libkv/old.cc
   echo '#include "libkv/outer.h"' >libkv/user.cc
   echo '#include "libkv/inner.h"' >libkv/outer.h
   touch libkv/{inner.h,edited.cc,removed.cc}
   commit
-  git rev-parse HEAD >tests/tidy_commit
+  tests/tidy_test --mark --since HEAD
 }
 
 @test "a linter of another version is skipped with a note, but not in CI" {
@@ -54,13 +57,14 @@ make_history() {
   grep -q '# SKIP clang-tidy has version 19.1.7' out
 }
 
-@test "clang-tidy gets every file that changed since the recorded commit, and a user of each changed header" {
+@test "clang-tidy gets every file with new code since the marked commit, and a user of each changed header" {
   make_history
   assert_exit 0 tests/tidy_test
   grep -qx 'ok 1 - no compiled file has changed' out
   echo '// new' >libkv/inner.h
   echo '// new' >libkv/committed.cc
   rm libkv/removed.cc
+  echo '#include <string>' >>libkv/old.cc
   commit
   echo '// edited' >libkv/edited.cc
   echo '// untracked' >libkv/untracked.cc
@@ -68,30 +72,45 @@ make_history() {
   assert_equal "$(sed -n 's|^ok .* libkv/||p' out | sort | paste -sd ' ')" 'committed.cc edited.cc untracked.cc user.cc'
 }
 
-@test "the recorded commit moves forward only if the files are committed and clean" {
+@test "a commit is marked only if its files are committed and clean, and no commit is added" {
   make_history
-  cp tests/tidy_commit before
   echo fault >libkv/edited.cc
-  assert_exit 2 tests/tidy_test --advance
+  assert_exit 2 tests/tidy_test --mark
   commit
-  assert_exit 1 tests/tidy_test --advance
+  assert_exit 1 tests/tidy_test --mark
+  CI=true assert_exit 1 tests/tidy_test
   grep -qx 'not ok 1 - libkv/edited.cc' out
-  cmp before tests/tidy_commit
   echo clean >libkv/edited.cc
   commit
-  assert_exit 0 tests/tidy_test --advance
-  assert_equal "$(cut -d ' ' -f 1 tests/tidy_commit)" "$(git rev-parse HEAD)"
-  # Without the commit, the record still vouches for the same files, and for no others.
-  sed -i "s/^[^ ]*/$(printf %040d 1)/" tests/tidy_commit
+  assert_exit 0 tests/tidy_test --mark
+  assert_equal "$(git rev-list --count HEAD)" 3
+  rm -r build-tidy
   CI=true assert_exit 0 tests/tidy_test
-  echo changed >libkv/edited.cc
-  commit
+  grep -qx 'ok 1 - no compiled file has changed' out
+  # The mark does not vouch for other content.
+  echo 'another fault' >libkv/edited.cc
+  git commit --quiet --all --amend --no-edit
   CI=true assert_exit 1 tests/tidy_test
 }
 
-@test "without the recorded commit clang-tidy is skipped, and CI fails" {
+@test "a contributor lints only the own changes, and each once, while CI lints all since the mark" {
   make_history
-  printf '%040d\n' 1 >tests/tidy_commit
+  echo fault >libkv/edited.cc
+  commit
+  git update-ref refs/remotes/origin/main HEAD
+  assert_exit 2 tests/tidy_test --mark
+  echo '// mine' >libkv/inner.h
+  commit
+  assert_exit 0 tests/tidy_test
+  assert_equal "$(<out)" $'1..1\nok 1 - libkv/user.cc'
+  assert_exit 0 tests/tidy_test
+  grep -qx 'ok 1 - no compiled file has changed' out
+  CI=true assert_exit 1 tests/tidy_test
+}
+
+@test "without a marked commit clang-tidy is skipped, and CI fails" {
+  make_history
+  git commit --quiet --amend --message unmarked
   assert_exit 0 tests/tidy_test
   grep -q '# SKIP the history lacks' out
   CI=true assert_exit 1 tests/tidy_test

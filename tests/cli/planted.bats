@@ -45,7 +45,7 @@ END
 @test "after a miss the lowest seed that catches the bug is used, and a timeout is no catch" {
   exit_codes 'bug 2 124' 'bug 3 124' 'bug 5 1' 'bug 6 1'
   for jobs in 4 1; do
-    rm -f runs
+    rm -f runs mock/found-seeds
     KV_JOBS=$jobs assert_exit 0 tests/sim/planted_test mock
     grep -qx 'ok 2 - bug is caught by sim/kv_sim --seed 5 --stop (seed found by search)' out
   done
@@ -62,13 +62,13 @@ END
 
 @test "a pinned or found seed that fails without the bug is a failure, and the pin stays" {
   exit_codes 'none 3 1' 'bug 5 1'
-  assert_exit 1 tests/sim/planted_test --repin mock
+  assert_exit 1 tests/sim/planted_test mock
   grep -q '^not ok 1 - nothing without a bug' out
   grep -q '^not ok 2 - bug .*--seed 3 .*fails without the bug' out
   exit_codes 'none 4 1' 'bug 4 1' 'bug 5 1'
-  assert_exit 1 tests/sim/planted_test --repin mock
+  assert_exit 1 tests/sim/planted_test mock
   grep -q '^not ok 2 - bug .*--seed 4 .*fails without the bug' out
-  assert_equal "$(<"$list")" 'bug sim/kv_sim --seed 3 --stop'
+  assert [ ! -e mock/found-seeds ]
 }
 
 @test "only the simulator's seeds are searched" {
@@ -78,17 +78,14 @@ END
   grep -qx 'not ok 2 - bug is caught by unit/other --seed 3 (exit 0)' out
 }
 
-@test "--repin rewrites the missed seeds of the named bugs, or of all, and nothing else" {
-  lines() {
-    printf '%s\n' '# A comment.' "bug sim/kv_sim --seed $1 --seeds 1 # Another." '' \
-      "second sim/kv_sim --seed $2" 'third sim/kv_sim --seed 9' 'bug unit/other --seed 3'
-  }
-  lines 3 3 >"$list"
-  exit_codes 'bug 10 1' 'second 2 1' 'third 1 1' 'third 9 1'
-  assert_exit 0 tests/sim/planted_test --repin mock bug
-  lines 10 3 | cmp - "$list"
-  assert_exit 0 tests/sim/planted_test --repin mock
-  lines 10 2 | cmp - "$list"
+@test "the build remembers the last seed that was found, so the next run needs no search" {
+  for seed in 10 7; do
+    exit_codes "bug $seed 1"
+    assert_exit 0 tests/sim/planted_test mock bug
+    rm runs
+    assert_exit 0 tests/sim/planted_test mock
+    assert_equal "$(sort runs | paste -sd ,)" "bug $seed,none $seed"
+  done
 }
 
 @test "wrong usage and a malformed list are exit 2" {
