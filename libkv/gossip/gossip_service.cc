@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/base/planted.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_settings.h"
-#include "libkv/service/verb_table.h"
 
 namespace kv {
 namespace {
@@ -211,38 +209,6 @@ void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
   describe_cluster_to(from, false);
 }
 
-/// Often only one of two clusters has the other's addresses. This lets both report the conflict.
-/// The frame names no cluster, or it would be refused.
-void GossipService::describe_cluster_to(PeerId stranger, bool is_reply) {
-  if (!spread_.held()) return;
-  Report summary = Report::object().set("cluster", directory_.cluster().to_hex());
-  summary.set("endpoint", self_.endpoint(DaemonKind::coordinator));
-  summary.set("members", spread_.held()->members.size()).set("age_seconds", cluster_age_seconds());
-  if (is_reply) summary.set("is_reply", true);
-  FrameBuilder builder;
-  builder.add(msg::Ask{0, 1s, "other-cluster", std::move(summary)});
-  transport_.send(stranger, builder.take({}));
-}
-
-void GossipService::on_other_cluster(PeerId from, const Report& summary, Instant now) {
-  constexpr Duration kReportedFor = 5s;
-  const Report* cluster = summary.find("cluster");
-  if (cluster == nullptr || *cluster == Report(directory_.cluster().to_hex())) return;
-  other_cluster_ = summary;
-  other_cluster_until_ = now + kReportedFor;
-  if (summary.find("is_reply") == nullptr) describe_cluster_to(from, true);
-}
-
-void GossipService::note_first_map() {
-  if (first_map_at_) return;
-  if (const auto rows = store_.history(); rows && !rows->empty()) first_map_at_ = rows->front().at;
-}
-
-uint64_t GossipService::cluster_age_seconds() const {
-  const WallTime wall = environment_.clock.wall();
-  return static_cast<uint64_t>((wall - std::min(wall, first_map_at_.value_or(wall))) / 1s);
-}
-
 void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId asker, Instant now,
                                   GossipActions& actions) {
   spread_.on_heard(heartbeats.from, asker, heartbeats.epoch, now, actions);
@@ -268,18 +234,6 @@ bool GossipService::judges(const msg::StartVote& vote, Epoch epoch, AskerId aske
   if (vote.names.empty() || epoch >= spread_.epoch()) return true;
   actions.push_back(ReplyTo{asker, msg::Heartbeats{self_.number, spread_.epoch(), {}}});
   return false;
-}
-
-// A daemon of this member with the directory of another cluster learns so from the head of a frame.
-// Only a Watch is answered, which nobody answers with: two clusters do not talk without end.
-void GossipService::tell_own_cluster(PeerId from, const Frame& frame) {
-  struct {
-    MemberNumber self;
-    bool is_own = false;
-    void on(msg::Watch&& watch) { is_own = is_own || watch.member == self; }
-  } watches{self_.number};
-  if (!FrameParser(frame).for_each(watches) || !watches.is_own) return;
-  outbox_.add(from, msg::HelloDone{0, 0, "kv-gossip " KV_VERSION, self_.number, spread_.epoch()});
 }
 
 Instant GossipService::next_wake() const {
@@ -352,43 +306,6 @@ void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
     vet(std::move(proposal), now, actions);
 }
 
-void GossipService::show_own_start(Instant now, GossipActions& actions) {
-  if (store_failed_ || !identity_.may_serve() || !spread_.held()) return;
-  if (spread_.held()->member(self_.number) == nullptr) return;
-  // A kv-gossip has no incarnation: it always shows the same one as new.
-  if (const auto shown = own_start_.show(1, true, now))
-    inquiry_.on_shown(*shown, AskerId::nobody, now, actions, DaemonKind::gossip);
-}
-
-void GossipService::on_own_start_judged(const msg::StartJudged& judged, Instant now,
-                                        GossipActions& actions) {
-  if (!own_start_.awaits(judged)) return;
-  const StartCheck::Verdict verdict = own_start_.on_judged(judged, now);
-  if (verdict == StartCheck::Verdict::none) return;
-  if (verdict == StartCheck::Verdict::behind) {
-    if (!store_is_new_ && !KV_PLANTED(vote_from_an_old_store)) renew_store();
-    if (store_failed_) return;
-    own_start_.restart(own_start_.after_reset());
-  }
-
-  actions.push_back(Persist{own_start_.lineage()});
-}
-
-/// The store takes the id that the map names, and votes from now on.
-Status GossipService::vouch(Instant now) {
-  const MemberInfo* own = spread_.held() ? spread_.held()->member(self_.number) : nullptr;
-  if (own == nullptr || !identity_.may_serve() || store_failed_)
-    return fail(ErrorKind::invalid,
-                "its kv-gossip cannot vote: it has no map, is displaced or declared dead, or its "
-                "disk has failed");
-  environment_.log.warning("start_vouched_for", {{"epoch", spread_.epoch()}});
-  if (own->store_id != directory_.store_id()) KV_TRY(set_store_id(own->store_id));
-  own_start_.vouch();
-  store_is_new_ = false;
-  perform({Persist{own_start_.lineage()}}, now);
-  return {};
-}
-
 void GossipService::set_abstention(bool is_own_proposal) {
   voter_.abstain(identity_.is_displaced() ? !is_own_proposal : !own_start_.is_judged());
 }
@@ -398,23 +315,6 @@ void GossipService::set_abstention(bool is_own_proposal) {
 bool GossipService::would_misread_map(MemberNumber leader) const {
   return spread_.held() &&
          capabilities_.lacks(leader, capabilities_in_use(*spread_.held()) & kBitsOfSkippedFields);
-}
-
-// A store that was lost has been replaced by one with another id, and this member does not vote
-// until a map names it. The others are asked to agree on one that does, while there is a majority
-// without this vote.
-void GossipService::name_own_store(Instant now, GossipActions& actions) {
-  const MapPointer& held = spread_.held();
-  if (!held || store_failed_ || !own_start_.is_judged() || now < next_naming_) return;
-  const MemberInfo* own = held->member(self_.number);
-  if (own == nullptr || own->store_id == directory_.store_id()) return;
-  next_naming_ = now + kNamingInterval;
-  ClusterMap next = with_store(*held, self_.number, directory_.store_id());
-  environment_.log.info("store_to_be_named", {{"epoch", next.epoch}});
-  const msg::Propose propose_it{environment_.entropy(), kNamingInterval,
-                                std::make_shared<const ClusterMap>(std::move(next)),
-                                kOwnCapabilities};
-  propose(propose_it, AskerId::nobody, now, actions);
 }
 
 /// The other daemons, and members that kv-recover has not seen, take only a map of a newer epoch.
@@ -443,33 +343,6 @@ void GossipService::perform(GossipActions actions, Instant now) {
     if (!perform_one(*action, now, more)) return hold_back({action, actions.end()}, now);
     if (!more.empty()) perform(std::move(more), now);
   }
-}
-
-void GossipService::hold_back(GossipActions actions, Instant now) {
-  constexpr size_t kHeldBackMax = 256;
-  // The proposer stores nothing, so a voter whose disk fails can still lead the others.
-  GossipActions more;
-  for (const GossipAction& action : actions) {
-    const auto* adopted = std::get_if<Adopted>(&action);
-    if (adopted != nullptr) proposer_.on_map(adopted->map, now, more);
-  }
-  if (commit_is_retried_ && held_back_.size() == kHeldBackMax) fail_for_good(store_error_);
-  if (commit_is_retried_) held_back_.push_back(std::move(actions));
-  perform(std::move(more), now);
-}
-
-/// To the other members, the actions that waited look like messages that were slow.
-void GossipService::retry_commits(Instant now) {
-  if (!commit_is_retried_ || now < retry_commits_at_) return;
-  retry_commits_at_ = now + limits::metadata_retry_interval;
-  commit_is_retried_ = false;
-  for (GossipActions& actions : std::exchange(held_back_, {})) perform(std::move(actions), now);
-  if (commit_is_retried_ || !store_error_is_passing_) return;
-  store_failed_ = false;
-  store_error_.clear();
-  voter_.resume();
-  starts_.resume();
-  environment_.log.info("metadata_recovered", {});
 }
 
 bool GossipService::perform_one(const GossipAction& action, Instant now, GossipActions& more) {
@@ -521,35 +394,6 @@ void GossipService::transmit(Addressee to, const GossipMessage& message, Instant
   outbox_.add(to, stamped);
 }
 
-bool GossipService::commit(const Persist& persist) {
-  if (commit_is_retried_) return false;
-  const Status status = store_.commit(persist, environment_.clock.wall());
-  if (status) return true;
-  const Error& error = status.error();
-  const bool stored_nothing = error.kind == ErrorKind::busy || error.kind == ErrorKind::no_space;
-  if (!stored_nothing || (store_failed_ && !store_error_is_passing_)) {
-    fail_for_good(error.what);
-    return false;
-  }
-  if (!store_failed_) {
-    environment_.log.error("metadata_failed", {{"reason", error.what},
-                                               {"consequence", "no votes until a retry succeeds"}});
-  }
-  stop_voting();
-  store_error_ = error.what;
-  store_error_is_passing_ = commit_is_retried_ = true;
-  return false;
-}
-
-void GossipService::fail_for_good(const std::string& reason) {
-  environment_.log.error("metadata_failed",
-                         {{"reason", reason}, {"consequence", "no votes until a restart"}});
-  stop_voting();
-  store_error_ = reason;
-  store_error_is_passing_ = commit_is_retried_ = false;
-  held_back_.clear();
-}
-
 /// Warns once if the cluster goes on without this member.
 void GossipService::tell_if_given_up(const ClusterMap& map) {
   const MemberInfo* mapped = map.member(self_.number);
@@ -597,33 +441,6 @@ void GossipService::adopt(const MapPointer& map, Instant now, GossipActions& mor
   if (!identity_.is_displaced()) show_own_start(now, more);
 }
 
-// Votes given before the disk was rolled back are not known here any more. So the store gets
-// another id, and this member votes again once a map names it. (A store that was wiped looks the
-// same, where others remember that its kv-gossip was started more than once.)
-void GossipService::renew_store() {
-  store_was_old_ = store_is_new_ = true;
-  const Status status = set_store_id(environment_.entropy());
-  environment_.log.error("store_was_rolled_back",
-                         {{"renewed", status ? "yes" : status.error().what}});
-  if (!status) fail_for_good(status.error().what);
-}
-
-Status GossipService::set_store_id(uint64_t store_id) {
-  MetaTransaction transaction;
-  KV_TRY(store_.forget_votes(&transaction));
-  KV_TRY(directory_.renew_store_id(store_id, std::move(transaction)));
-  voter_.renew(directory_.store_id());
-  starts_.renew(directory_.store_id());
-  spread_.renew(directory_.store_id());
-  return {};
-}
-
-void GossipService::stop_voting() {
-  store_failed_ = true;
-  voter_.stop();
-  starts_.stop();
-}
-
 Addressee GossipService::peer_of(const Send& send) {
   if (!send.addresses) return peers_.peer(send.to, DaemonKind::gossip);
   const MemberInfo* member = send.addresses->member(send.to);
@@ -661,89 +478,23 @@ void GossipService::take_own(const GossipMessage& message, Instant now, GossipAc
   }
 }
 
-/// Restores what an older program has left out of a proposal, and refuses one that a member would
-/// misread (ring/proposal_check.h).
 void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& actions) {
-  constexpr Duration kLongestWait = 1500ms, kNodeStartWait = 30s;
   constexpr size_t kWaitingMax = 16;
   msg::Propose& asked = proposal.propose;
-  const auto refuse = [&](Answer answer, std::string why) {
-    actions.push_back(
-        ReplyTo{proposal.asker, msg::Proposed{asked.id, answer, spread_.epoch(), std::move(why)}});
-  };
   const MapPointer& held = spread_.held();
   if (!held || !asked.map || asked.map->cluster != held->cluster)
     return propose(asked, proposal.asker, now, actions);
-  if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now))
-    return refuse(Answer::no_map, identity_.why_displaced(now));
-  // A newer map, or the version of a member that has just started, comes within a few heartbeats.
-  const Duration waited = now - proposal.came;
-  const auto may_wait = [&](Duration longest) {
-    return waiting_proposals_.size() < kWaitingMax &&
-           waited < std::min(longest, asked.time_left / 2);
-  };
-  if (asked.map->epoch > held->epoch + 1) {
-    if (may_wait(kLongestWait)) return waiting_proposals_.push_back(std::move(proposal));
-    return refuse(Answer::unavailable, "epoch " + std::to_string(held->epoch) + " is the one held");
+  ProposalVetting::Verdict verdict;
+  if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now)) {
+    verdict = {Answer::no_map, identity_.why_displaced(now)};
+  } else {
+    verdict = vetting_.vet(*held, asked, now - proposal.came,
+                           waiting_proposals_.size() < kWaitingMax, now);
   }
-  // The proposer reports whether it was decided, or another one.
-  if (asked.map->epoch <= held->epoch) return propose(asked, proposal.asker, now, actions);
-  if ((asked.capabilities & kKnowsSizeLimits) == 0)
-    asked.map = std::make_shared<const ClusterMap>(with_skipped_limits(*held, *asked.map));
-  if ((asked.capabilities & kKnowsKeyspaceGuards) == 0)
-    asked.map = std::make_shared<const ClusterMap>(with_skipped_guards(*held, *asked.map));
-  const auto keep_transaction_sizes = [&] {
-    asked.map = std::make_shared<const ClusterMap>(with_held_transaction_sizes(*held, *asked.map));
-  };
-  if ((asked.capabilities & kKnowsLargeTransactions) == 0) keep_transaction_sizes();
-  if ((asked.capabilities & kRaisesInSteps) == 0 && !KV_PLANTED(take_maps_as_they_come)) {
-    Result<ClusterMap> whole = with_skipped_fields(*held, *asked.map);
-    if (!whole) return refuse(Answer::invalid, whole.error().what);
-    asked.map = std::make_shared<const ClusterMap>(std::move(*whole));
-    asked.capabilities = kOwnCapabilities;
-  }
-  if (const Status allowed = check_keyspace_guards(*held, *asked.map); !allowed)
-    return refuse(Answer::invalid, allowed.error().what);
-  const auto revoke_keys = [&](bool remembers) {
-    if (asked.map->clients != held->clients || asked.map->revoked_keys != held->revoked_keys)
-      asked.map =
-          std::make_shared<const ClusterMap>(with_revoked_keys(*held, *asked.map, remembers));
-  };
-  revoke_keys(true);
-  auto objection = capabilities_.objection(*held, *asked.map);
-  if (objection) {
-    // A member that was upgraded counts as old until its kv-node has opened its data. A key that is
-    // being revoked must not stay valid for so long.
-    const bool is_starting =
-        runs_without_node(objection->member) && asked.map->clients == held->clients;
-    const Duration longest = is_starting ? kNodeStartWait : kLongestWait;
-    if (note_objection(now) < longest && may_wait(longest))
-      return waiting_proposals_.push_back(std::move(proposal));
-    // Beside an older member, a change is made in the way of its version.
-    revoke_keys(false);
-    if (capabilities_.objection(*held, *asked.map)) keep_transaction_sizes();
-    objection = capabilities_.objection(*held, *asked.map);
-  }
-  if (objection) return refuse(Answer::invalid, objection->text);
-  asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
-  propose(asked, proposal.asker, now, actions);
-}
-
-/// Returns how long proposals have been meeting an old member while nobody started or stopped. One
-/// that is made again after a conflict must not wait from the beginning, or it might never pass.
-Duration GossipService::note_objection(Instant now) {
-  if (now - objections_.latest > 500ms ||
-      objections_.liveness_version != detector_.liveness_version())
-    objections_ = {detector_.liveness_version(), now};
-  objections_.latest = now;
-  return now - objections_.first;
-}
-
-bool GossipService::runs_without_node(MemberNumber member) const {
-  const auto liveness = detector_.liveness();
-  const auto seen = liveness.find(member);
-  return seen != liveness.end() && seen->second.liveness == Liveness::alive &&
-         !seen->second.is_up(DaemonKind::node);
+  if (verdict.waits) return waiting_proposals_.push_back(std::move(proposal));
+  if (verdict.answer == Answer::ok) return propose(asked, proposal.asker, now, actions);
+  actions.push_back(ReplyTo{proposal.asker, msg::Proposed{asked.id, verdict.answer, spread_.epoch(),
+                                                          std::move(verdict.detail)}});
 }
 
 // A voter leads it (even one that may not vote itself), and so does whoever is asked for the first
@@ -779,105 +530,6 @@ void GossipService::tell_news(Instant now) {
   GossipActions actions;
   board_.on_news(news(now), actions);
   perform(std::move(actions), now);
-}
-
-void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
-  struct Verb {
-    std::string_view name;
-    Result<Report> (*handler)(GossipService& service, Instant at);
-    Answer on_error = Answer::invalid;
-  };
-  static constexpr Verb kVerbs[] = {
-      {"status",
-       [](GossipService& service, Instant at) { return Result<Report>(service.status(at)); }},
-      {"members",
-       [](GossipService& service, Instant) { return Result<Report>(service.members()); }},
-      {"map-history", [](GossipService& service, Instant) { return service.map_history(); },
-       Answer::io},
-      {"known-members", [](GossipService& service, Instant) { return service.known_members(); },
-       Answer::io},
-      {"founder",
-       [](GossipService& service, Instant) {
-         Report report = Report::object().set("partitions", service.founders_partitions_);
-         for (const Endpoint& seed : service.settings_.seeds) report["seeds"].append(seed);
-         return Result<Report>(std::move(report));
-       }},
-      {"vouch", [](GossipService& service,
-                   Instant at) { return service.vouch(at).map([] { return Report(); }); }},
-  };
-  if (const Report* wanted = ask.verb == "founder" ? ask.arguments.find("partitions") : nullptr)
-    founders_partitions_ = wanted->as_unsigned().value_or(0);
-  if (ask.verb == "other-cluster") return on_other_cluster(from, ask.arguments, now);
-  const Verb* verb = find_verb(kVerbs, ask.verb);
-  if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-gossip", ask));
-  Result<Report> report = verb->handler(*this, now);
-  outbox_.add(from, report ? msg::Told{ask.id, Answer::ok, "", std::move(*report)}
-                           : msg::Told{ask.id, verb->on_error, report.error().what, {}});
-}
-
-Report GossipService::status(Instant now) const {
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", spread_.epoch()).set("seeds", seeds_.size());
-  report.set("start_number", detector_.start_number());
-  const bool is_named = is_voter(spread_.held(), self_.number, directory_.store_id());
-  report.set("voter", is_named && !store_failed_ && !identity_.is_displaced());
-  report.set("start_judged", own_start_.is_judged()).set("proposing", !proposer_.is_idle());
-  identity_.report(now, &report);
-  report.set("store_failed", store_failed_).set("store_was_rolled_back", store_was_old_);
-  if (store_failed_)
-    report.set("store_error", store_error_).set("store_is_retried", store_error_is_passing_);
-  report.set("cluster", directory_.cluster().to_hex());
-  report.set("cluster_age_seconds", cluster_age_seconds());
-  if (now < other_cluster_until_) report.set("other_cluster", other_cluster_);
-  report.set("ill_health", detector_.ill_health());
-  report_links(&report);
-  if (settings_.resident_bytes != nullptr) report.set("resident_bytes", settings_.resident_bytes());
-  report.set("frames", counters_.frames).set("frames_refused", counters_.refused);
-  report.set("frames_of_another_cluster", counters_.wrong_cluster);
-  report.set("frames_sent", outbox_.frames_sent()).set("frames_dropped", outbox_.frames_dropped());
-  return report;
-}
-
-void GossipService::report_links(Report* status) const {
-  for (const MemberNumber member : links_.unreachable()) (*status)["unreachable"].append(member);
-  if (!spread_.seeds_are_silent()) return;
-  for (const Endpoint& seed : settings_.seeds) (*status)["silent_seeds"].append(seed);
-}
-
-Report GossipService::members() const {
-  Report all = Report::array();
-  for (const auto& [member, seen] : detector_.liveness()) {
-    Report one = Report::object();
-    one.set("member", member).set("liveness", to_string(seen.liveness));
-    for (int kind = 0; kind < kDaemonKinds; ++kind) {
-      one.set(to_string(static_cast<DaemonKind>(kind)), seen.is_up(static_cast<DaemonKind>(kind)));
-    }
-    const MemberRow* row = detector_.table().find(member);
-    Report suspecters = Report::array();
-    for (size_t i = 0; row != nullptr && i < row->suspicions.size(); ++i) {
-      suspecters.append(row->suspicions[i].suspecter);
-    }
-    all.append(one.set("suspected_by", suspecters));
-  }
-  return all;
-}
-
-Result<Report> GossipService::known_members() {
-  KV_ASSIGN(const std::set<MemberNumber> members, store_.known_members());
-  Report all = Report::array();
-  for (const MemberNumber member : members) all.append(member);
-  return all;
-}
-
-Result<Report> GossipService::map_history() {
-  KV_ASSIGN(const auto rows, store_.history());
-  Report all = Report::array();
-  for (const MapHistoryRow& row : rows) {
-    Report one = Report::object();
-    one.set("epoch", row.epoch).set("at_microseconds", microseconds_of(row.at));
-    all.append(one.set("reason", row.reason));
-  }
-  return all;
 }
 
 }  // namespace kv

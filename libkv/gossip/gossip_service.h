@@ -27,6 +27,7 @@
 #include "libkv/gossip/machines/map_register.h"
 #include "libkv/gossip/machines/map_spread.h"
 #include "libkv/gossip/machines/proposal_relay.h"
+#include "libkv/gossip/machines/proposal_vetting.h"
 #include "libkv/gossip/machines/start_registry.h"
 #include "libkv/protocol/cluster_time.h"
 #include "libkv/protocol/start_check.h"
@@ -111,8 +112,6 @@ class GossipService final : public LoopHandler {
   Addressee peer_of(const Send& send);
   void take_own(const GossipMessage& message, Instant now, GossipActions& more);
   void vet(WaitingProposal proposal, Instant now, GossipActions& actions);
-  Duration note_objection(Instant now);
-  bool runs_without_node(MemberNumber member) const;
   void propose(const msg::Propose& propose, AskerId asker, Instant now, GossipActions& actions);
   WatchBoard::News news(Instant now) const;
   void tell_news(Instant now);
@@ -164,10 +163,7 @@ class GossipService final : public LoopHandler {
   StartCheck own_start_;
   CapabilityTable capabilities_;
   std::vector<WaitingProposal> waiting_proposals_;
-  struct {
-    uint64_t liveness_version = 0;
-    Instant first{}, latest{};
-  } objections_;
+  ProposalVetting vetting_{capabilities_, detector_};
   ClockAgreement clocks_;
   WatchBoard board_;
   Instant ticked_at_{};

@@ -1,4 +1,6 @@
 cold_sources += files(
+  'gossip_durability.cc',
+  'gossip_reports.cc',
   'gossip_service.cc',
   'gossip_store.cc',
   'liveness_log.cc',
@@ -9,5 +11,6 @@ cold_sources += files(
   'machines/map_spread.cc',
   'machines/member_table.cc',
   'machines/proposal_relay.cc',
+  'machines/proposal_vetting.cc',
   'machines/start_registry.cc',
 )
