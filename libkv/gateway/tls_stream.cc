@@ -5,6 +5,8 @@
 #include <utility>
 
 #include <gnutls/gnutls.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 namespace kv {
@@ -85,6 +87,10 @@ Result<TlsStream::Handshake> TlsStream::shake_hands() {
   is_established_ = code == 0;
   if (is_established_) {
     undelivered_bytes_ = 0;
+    // Nothing answers the client's last message, and Nagle's algorithm may hold its first command
+    // until that is acknowledged.
+    constexpr int kOn = 1;
+    ::setsockopt(socket_, IPPROTO_TCP, TCP_QUICKACK, &kOn, sizeof kOn);
     return Handshake::done;
   }
   if (must_repeat(code))
