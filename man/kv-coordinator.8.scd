@@ -25,9 +25,6 @@ The coordinator answers _no\_map_, and clients retry, before it has a cluster ma
 once it knows that its member was declared dead. In a cluster of three or more, it answers _busy_ for up to two seconds after its
 member's start, until it knows the cluster's time.
 
-While messages follow each other within 200 microseconds, the daemons poll for the next one instead of sleeping. That shortens
-gets, and takes processor time.
-
 # OVERLOAD
 
 The coordinator starts only as many requests as the replicas serve promptly. Each keyspace has a *window* on the bytes of its

@@ -588,8 +588,6 @@ void Client::add_awaited(std::vector<pollfd>* awaited) const {
 
 void Client::wait(Duration limit, std::vector<pollfd>* polled) {
   const Instant wake = std::min(clock_.now() + limit, next_wake());
-  const auto is_ready = [polled] { return ::poll(polled->data(), polled->size(), 0) > 0; };
-  if (requests_.size() == 1 && busy_poll_.await(clock_, wake - clock_.now(), is_ready)) return;
   const timespec timeout = timespec_of(wake - clock_.now());
   ::ppoll(polled->data(), polled->size(), &timeout, nullptr);
 }

@@ -33,7 +33,6 @@
 #include <string>
 #include <vector>
 
-#include "libkv/base/busy_poll.h"
 #include "libkv/base/environment.h"
 #include "libkv/base/random.h"
 #include "libkv/client/admin_network.h"
@@ -240,7 +239,6 @@ class Client {
   const ClientOptions options_;
   Clock& clock_;
   Random random_;
-  BusyPoll busy_poll_;
   uint64_t client_id_;
   Router router_;
   const std::shared_ptr<ContactList> contacts_;

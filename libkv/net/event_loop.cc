@@ -16,7 +16,6 @@ namespace {
 constexpr uint64_t kSignalToken = NetTransport::kFirstForeignToken;
 constexpr uint64_t kStopToken = kSignalToken + 1;
 constexpr uint64_t kCompletionToken = kSignalToken + 2;
-constexpr size_t kFewPeers = 16;
 }  // namespace
 
 StopSignals::StopSignals(bool wanted) {
@@ -91,14 +90,7 @@ Duration EventLoop::time_to_wait(const LoopHandler& handler, Duration limit) {
 /// Waits, notes who is readable, and tells whether completions wait.
 bool EventLoop::take_events(Duration limit) {
   bool completions = false;
-  std::span<const uint64_t> tokens;
-  const auto is_ready = [&] {
-    tokens = poller_.wait(Duration::zero());
-    return !tokens.empty();
-  };
-  const auto& manner = transport_.inbound_peers() <= kFewPeers ? BusyPoll::kLong : BusyPoll::kShort;
-  if (!busy_poll_.await(clock_, limit, is_ready, manner)) tokens = poller_.wait(limit);
-  for (const uint64_t token : tokens) {
+  for (const uint64_t token : poller_.wait(limit)) {
     if (token < NetTransport::kFirstForeignToken) transport_.mark_ready(token);
     if (token == kCompletionToken) completions = true;
     if (token == kStopToken) take_stop();

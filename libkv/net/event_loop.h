@@ -17,7 +17,6 @@
 #include <atomic>
 #include <csignal>
 
-#include "libkv/base/busy_poll.h"
 #include "libkv/base/environment.h"
 #include "libkv/base/thread_executor.h"
 #include "libkv/net/net_options.h"
@@ -84,7 +83,6 @@ class EventLoop {
   std::atomic<bool> stopped_{false};
   int stop_signal_ = 0;
   Poller poller_;
-  BusyPoll busy_poll_;
   NetTransport transport_;
 };
 

@@ -16,7 +16,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "libkv/base/busy_poll.h"
 #include "libkv/base/histogram.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/base/random.h"
@@ -100,7 +99,6 @@ int main(int argc, char** argv) {
             std::strtoull(argv[5], nullptr, 10),
             std::string(std::strtoul(argv[6], nullptr, 10), 'v')};
   kv::SystemClock clock;
-  kv::BusyPoll busy_poll;
   kv::Histogram latencies;
   std::vector<pollfd> polled;
   const kv::Instant start = clock.now();
@@ -111,10 +109,8 @@ int main(int argc, char** argv) {
   }
   uint64_t done = 0;
   kv::Instant now = start;
-  const auto is_ready = [&polled] { return ::poll(polled.data(), polled.size(), 0) > 0; };
   while (now - start < seconds) {
-    if (clients > 1 || !busy_poll.await(clock, std::chrono::seconds(1), is_ready))
-      ::poll(polled.data(), polled.size(), 1000);
+    ::poll(polled.data(), polled.size(), 1000);
     now = clock.now();
     for (size_t i = 0; i < connections.size(); ++i) {
       if ((polled[i].revents & POLLIN) == 0 || !finished(connections[i], work.put)) continue;

@@ -33,7 +33,7 @@ BATCH = 24
 DAEMONS = ("kv-node", "kv-coordinator", "kv-redis")
 # How often a process waits, reads the clock or measures a link depends on timing.
 UNCOUNTED_CALLS = re.compile(
-    r"epoll_p?wait|ppoll|sched_yield|clock_gettime|gettimeofday|futex|lll_lock|pthread_|getsockopt|ioctl")
+    r"epoll_p?wait|ppoll|clock_gettime|gettimeofday|futex|lll_lock|pthread_|getsockopt|ioctl")
 # Daemons make a new connection every few seconds, and its handshake costs as much as dozens of requests.
 HANDSHAKE_CALL = re.compile(r"cfn=crypto_box(_keypair|_beforenm|(_open)?(_easy)?)$")
 FRAME_FUNCTION = "kv::FrameBuilder::take("

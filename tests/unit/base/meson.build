@@ -1,5 +1,4 @@
 unit_tests += {'base': files(
-  'busy_poll_test.cc',
   'hash_test.cc',
   'histogram_test.cc',
   'inline_vector_test.cc',
