@@ -108,8 +108,6 @@ struct Thresholds {
 
   // kv-node.
 
-  /// The keys that are looked up in the engine with one call.
-  size_t lookups_together = 16;
   /// A larger value gets a write batch of its own.
   size_t reused_batch_bytes_max = 16U << 10;
   /// The delayed writes that resume in one turn of the loop.

@@ -86,13 +86,6 @@ LeafSum MerkleTree::sum(uint32_t leaf) const {
   return leaves_.empty() ? LeafSum{} : LeafSum{leaves_[leaf], counts_[leaf]};
 }
 
-void MerkleTree::prefetch(uint32_t leaf) const {
-  if (leaves_.empty()) return;
-  __builtin_prefetch(&leaves_[leaf], 1);
-  __builtin_prefetch(&counts_[leaf], 1);
-  __builtin_prefetch(&is_known_[first_[depth_ - 1] + leaf / kChildren], 1);
-}
-
 uint32_t MerkleTree::node_count(unsigned level) const {
   KV_ASSERT(level <= depth());
   const unsigned shift = kBitsPerLevel * (depth() - level);

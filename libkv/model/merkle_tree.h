@@ -57,8 +57,6 @@ class MerkleTree {
   void add(const MerkleTree& other);
   uint64_t leaf(uint32_t index) const { return sum(index).hash; }
   LeafSum sum(uint32_t leaf) const;
-  /// Begins to fetch what sum() and add() are to read from memory.
-  void prefetch(uint32_t leaf) const;
   uint64_t keys() const { return keys_; }  ///< Of all leaves.
   /// Levels below the root: node(0, 0) is the root, node(depth(), i) is leaf i, and the children of
   /// node(l, i) are node(l + 1, 16 i) and those that follow it.

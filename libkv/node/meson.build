@@ -53,7 +53,6 @@ room_sources += files(
   'requests/writes.cc',
   'store/durable_queue.cc',
   'store/leaves.cc',
-  'store/lookahead.cc',
   'store/range_walk.cc',
   'store/replica_store.cc',
   'store/write_gate.cc',

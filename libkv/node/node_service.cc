@@ -108,8 +108,6 @@ struct NodeService::Receiver {
     if (!service.watch_.identity().may_serve()) {
       const Epoch epoch = service.watch_.view().epoch();
       service.outbox_.add(from, answer_to(request, Answer::not_replica, epoch));
-    } else if constexpr (GatheredRequest<Request>) {
-      service.replica_->gather(asker(), std::forward<Request>(request));
     } else {
       service.replica_->on(asker(), request);
     }
@@ -143,7 +141,6 @@ void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
   const uint64_t foreign = frames_.wrong_cluster;
   const Epoch epoch = dispatch(from, frame, now, watch_.identity(), directory_.cluster(),
                                environment_.log, &frames_, Receiver{*this, from, frame, now});
-  replica_->serve_gathered();
   if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
   watch_.want(epoch);
 }

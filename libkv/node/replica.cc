@@ -69,7 +69,6 @@ void Replica::set_map(MapPointer map) {
   if (map->epoch <= core_.epoch() || map->epoch < newest_epoch_) return;
   newest_epoch_ = map->epoch;
   if (copy_target_.pins_map()) return copy_target_.when_map_is_free([this, map] { set_map(map); });
-  serve_gathered();
   KV_ASSERT(!core_.partitions.map || core_.partitions.map->partition_bits == map->partition_bits);
   core_.partitions.note_new_standings(*map, core_.now());
   const MapPointer before = core_.partitions.map;
@@ -86,30 +85,6 @@ void Replica::set_map(MapPointer map) {
   promotion_.look();
   if (!before) intents_.begin();
   gate_.reached(core_.epoch());
-}
-
-template <typename Request>
-void Replica::look_ahead(const Request& request) {
-  Placed placed;
-  if (core_.partitions.place(core_.epoch(), request.keyspace, request.key.view(), &placed) !=
-      Answer::ok)
-    return;
-  const Space space = placed.standing.holds_own() ? Space::own : Space::hint;
-  core_.lookahead.add(space, placed.partition, request.keyspace, request.key.view());
-  if (!std::is_same_v<Request, msg::Read>)
-    core_.store.leaves.prefetch(placed.partition, placed.token);
-}
-
-void Replica::serve_gathered() {
-  if (gathered_.size() > 1) {
-    for (const auto& [asker, request] : gathered_)
-      std::visit([this](const auto& each) { look_ahead(each); }, request);
-    core_.lookahead.look_up();
-  }
-  for (const auto& gathered : gathered_)
-    std::visit([&](const auto& each) { serve(gathered.first, each); }, gathered.second);
-  core_.lookahead.clear();
-  gathered_.clear();
 }
 
 void Replica::on_tick() {

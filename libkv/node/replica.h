@@ -28,7 +28,6 @@
 #include <vector>
 
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 #include "libkv/node/core/replica_core.h"
 #include "libkv/node/maintenance/copy_source.h"
 #include "libkv/node/maintenance/copy_target.h"
@@ -56,11 +55,6 @@
 
 namespace kv {
 
-/// The requests that come by the thousand, each for one key.
-template <typename Request>
-concept GatheredRequest = std::is_same_v<Request, msg::Mint> ||
-    std::is_same_v<Request, msg::Merge> || std::is_same_v<Request, msg::Read>;
-
 class Replica {
  public:
   /// Settles the incarnation (only this waits for the metadata's file) and notes what the engine's
@@ -85,22 +79,9 @@ class Replica {
   Instant next_wake() const { return core_.store.write_gate.next_wake(); }
   void on_room_time(Instant now) { core_.store.write_gate.on_time(now); }
 
-  /// As on(), but the request may wait for those that follow it, so that their keys are looked up
-  /// together. The order of all requests is kept.
-  template <GatheredRequest Request>
-  void gather(Asker asker, Request request) {
-    gathered_.emplace_back(asker, std::move(request));
-    if (gathered_.size() >= thresholds.lookups_together) serve_gathered();
-  }
-  /// Call it at the end of each frame.
-  void serve_gathered();
-
   /// Serves the request, at once or when the map has come that it was planned with.
   template <typename Request>
-  void on(Asker asker, const Request& request) {
-    serve_gathered();
-    serve(asker, request);
-  }
+  void on(Asker asker, const Request& request);
 
   /// What to show to the voters at the start; until they have judged a kept incarnation (or the
   /// wait for it is over and a new one is drawn) every mint is answered `busy`.
@@ -204,10 +185,6 @@ class Replica {
           const ReplicaSettings& settings, ReplicaAnswers& answers, ReplicaSignals& signals,
           Incarnation incarnation);
 
-  template <typename Request>
-  void serve(Asker asker, const Request& request);
-  template <typename Request>
-  void look_ahead(const Request& request);
   Duration time_left(const msg::Mint& request);
   template <typename Request>
   Duration time_left(const Request& request) {
@@ -243,7 +220,6 @@ class Replica {
   CopySource copy_source_{core_};
   CopyTarget copy_target_{core_};
   Epoch newest_epoch_ = 0;
-  std::vector<std::pair<Asker, std::variant<msg::Mint, msg::Merge, msg::Read>>> gathered_;
   MapGate gate_;
   const WaitingRequests waiting_;  // For a newer map.
   Epoch wanted_ = 0;               // The newest map that a waiting request was planned with.
@@ -276,7 +252,7 @@ constexpr bool kNeedsTime =
     std::is_same_v<Request, msg::PurgeStatus> || std::is_same_v<Request, msg::DeadKeys>;
 
 template <typename Request>
-void Replica::serve(Asker asker, const Request& request) {
+void Replica::on(Asker asker, const Request& request) {
   if constexpr (kIsOfClients<Request>) core_.clients.note();
   const Duration left = std::min(time_left(request), limits::request_timeout_max);
   const Instant deadline = core_.now() + left;

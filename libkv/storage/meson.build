@@ -1,6 +1,5 @@
 room_sources += files(
   'batch_limits.cc',
-  'engine.cc',
   'file_names.cc',
   'log_cut.cc',
   'range_drops.cc',

@@ -62,7 +62,6 @@ void read_block(kv::BytesView bytes, kv::BytesView key) {
   seeking.seek_before(key);
   if (seeking.valid()) seeking.next();
   bool corrupt = false;
-  block->prefetch(kv::key_hash(key));
   const auto found = block->find(key, kv::key_hash(key), kAt, &corrupt);
   KV_ASSERT(!found || (!corrupt && found->sequence <= kAt));
 }

@@ -56,7 +56,6 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(transaction_steps_at_once, 1, 3),
     KV_THRESHOLD(transaction_read_bytes, 256, 4096),
     KV_THRESHOLD(snapshot_passes, 1, 2),
-    KV_THRESHOLD(lookups_together, 1, 4),
     KV_THRESHOLD(reused_batch_bytes_max, 1, 256),
     KV_THRESHOLD(paced_writes_at_once, 1, 4),
     KV_THRESHOLD(recent_promises, 1, 8),

@@ -1,4 +1,4 @@
-// Many keys at once, as a kv-node asks for them: memory answers together what it holds, and each
+// Many keys at once, as a kv-node asks for them: memory answers what it holds, and each
 // other key is a get of its own.
 #pragma once
 
@@ -29,10 +29,9 @@ inline std::optional<Lookups> get_many(Engine& engine, std::span<const BytesView
   const auto waiting = std::make_shared<Waiting>();
   waiting->answers.resize(keys.size());
   waiting->done = std::move(done);
-  auto cached = engine.get_many_if_cached(keys);
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (cached[i]) {
-      waiting->answers[i] = std::move(*cached[i]);
+    if (auto cached = engine.get_if_cached(keys[i])) {
+      waiting->answers[i] = std::move(*cached);
       continue;
     }
     ++waiting->left;

@@ -21,7 +21,6 @@
 #include "libkv/node/core/replica_answers.h"
 #include "libkv/node/partitions/partition_states.h"
 #include "libkv/node/store/change_ring.h"
-#include "libkv/node/store/lookahead.h"
 #include "libkv/node/store/replica_store.h"
 
 namespace kv {
@@ -172,7 +171,6 @@ struct ReplicaCore {
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;
   ReplicaStore store;
-  Lookahead lookahead{store.engine, store.durable};
 
  private:
   Leaves::Hooks leaves_hooks();

@@ -38,7 +38,7 @@ Reads::Reads(ReplicaCore& core) : core_(core), self_(std::make_shared<Reads*>(th
 
 template <typename Then>
 void Reads::look_up(const std::string& key, Then&& then) {
-  if (const auto cached = core_.lookahead.get_if_cached(key)) return then(*cached);
+  if (const auto cached = core_.store.engine.get_if_cached(key)) return then(*cached);
   look_up_on_disk(key, std::forward<Then>(then));
 }
 
@@ -87,7 +87,7 @@ void Reads::begin_read(const std::shared_ptr<ReadStep>& step) {
   step->wants_hint = !step->is_of_register && core_.partitions.hint_tally.may_hold(partition);
   if (!step->placed.standing.holds_own()) return read_hint(step);
   set_record_key(&key_, Space::own, partition, request.keyspace, request.key.view());
-  if (const auto cached = core_.lookahead.get_if_cached(key_)) return take_own(step, *cached);
+  if (const auto cached = core_.store.engine.get_if_cached(key_)) return take_own(step, *cached);
   read_from_disk(step);
 }
 
@@ -289,7 +289,6 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
   step->answer.records.resize(count);
   step->missing = count + 1;  // One for this loop, so that it ends only once.
   for (size_t i = 0; i < count; ++i) {
-    if (i % thresholds.lookups_together == 0) look_ahead(request, i);
     const msg::KeyName& name = request.keys[i];
     msg::FetchedRecord& told = step->answer.records[i];
     Placed placed;
@@ -310,21 +309,7 @@ void Reads::on(Asker asker, const msg::Fetch& request, Instant) {
               fetched_one(step, i, found);
             });
   }
-  core_.lookahead.clear();
   if (--step->missing == 0) finish_fetch(step);
-}
-
-void Reads::look_ahead(const msg::Fetch& request, size_t from) {
-  core_.lookahead.clear();
-  for (size_t i = from; i < std::min(request.keys.size(), from + thresholds.lookups_together);
-       ++i) {
-    const msg::KeyName& name = request.keys[i];
-    Placed placed;
-    if (core_.partitions.place(request.epoch, name.keyspace, name.key.view(), &placed) ==
-        Answer::ok)
-      core_.lookahead.add(Space::own, placed.partition, name.keyspace, name.key.view());
-  }
-  core_.lookahead.look_up();
 }
 
 void Reads::fetched_one(const std::shared_ptr<FetchStep>& step, size_t index,

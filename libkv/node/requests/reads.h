@@ -63,7 +63,6 @@ class Reads {
   template <typename Then>
   void look_up(const std::string& key, Then&& then);
   void look_up_on_disk(const std::string& key, LookedUp then);
-  void look_ahead(const msg::Fetch& request, size_t from);
 
   void begin_read(const std::shared_ptr<ReadStep>& step);
   void take_own(const std::shared_ptr<ReadStep>& step, const Result<Lookup>& found);

@@ -154,7 +154,7 @@ void Writes::enter(Asker asker, const Request& request, std::shared_ptr<const Re
   place.name = request.key;
   place.engine_key = record_key(place.space, place.partition, place.keyspace, request.key.view());
   if (core_.turns.is_free(place.engine_key)) {
-    if (const auto found = core_.lookahead.get_if_cached(place.engine_key))
+    if (const auto found = core_.store.engine.get_if_cached(place.engine_key))
       return (this->*run)({asker, request, std::move(place)}, *found);
   }
   // What has waited for room is kept already.

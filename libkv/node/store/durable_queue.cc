@@ -36,10 +36,8 @@ size_t DurableQueue::place_of(BytesView key) {
 }
 
 bool DurableQueue::is_durable(BytesView key) const {
-  return !failure_ && is_unchanged_since(key, engine_.durable_sequence());
-}
-
-bool DurableQueue::is_unchanged_since(BytesView key, Sequence sequence) const {
+  if (failure_) return false;
+  const Sequence sequence = engine_.durable_sequence();
   if (last_applied_ <= sequence) return true;
   return last_drop_ <= sequence && written_[place_of(key)] <= sequence;
 }

@@ -36,8 +36,6 @@ class DurableQueue {
 
   /// True if what can be read now under the key is durable. False now and then, though it is.
   bool is_durable(BytesView key) const;
-  /// True if nothing after `sequence` has touched the key. False now and then, though nothing has.
-  bool is_unchanged_since(BytesView key, Sequence sequence) const;
 
   Sequence last_applied() const { return last_applied_; }
   size_t waiting() const { return waiting_.size(); }

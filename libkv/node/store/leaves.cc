@@ -79,14 +79,6 @@ Leaves::Partition* Leaves::find(const PartitionKey& key) const {
   return nullptr;
 }
 
-void Leaves::prefetch(const PartitionKey& key, Token token) const {
-  const Partition* const partition = find(key);
-  if (partition == nullptr || !partition->tree) return;
-  const uint32_t leaf = partition->tree->leaf_of(token);
-  partition->tree->prefetch(leaf);
-  partition->stale.prefetch(leaf);
-}
-
 Leaves::Change Leaves::plan(const PartitionKey& partition, KeyspaceId keyspace, Token token,
                             const std::optional<Hash128>& before,
                             const std::optional<Hash128>& after, WriteBatch* batch) const {

@@ -71,8 +71,6 @@ class Leaves {
   Change plan(const PartitionKey& partition, KeyspaceId keyspace, Token token,
               const std::optional<Hash128>& before, const std::optional<Hash128>& after,
               WriteBatch* batch) const;
-  /// A change of this key is about to be planned.
-  void prefetch(const PartitionKey& key, Token token) const;
   /// The batch was applied, and nothing else since the change was planned.
   void changed(const Change& change);
 
@@ -128,7 +126,6 @@ class Leaves {
    public:
     explicit Stale(uint32_t leaf_count) : words_((leaf_count + 63) / 64) {}
     void add(uint32_t leaf) { words_[leaf / 64] |= uint64_t{1} << leaf % 64; }
-    void prefetch(uint32_t leaf) const { __builtin_prefetch(&words_[leaf / 64], 1); }
     /// All of them, with what they are now; then there are none.
     LeafRows::Changed take(const MerkleTree& tree);
 

@@ -74,8 +74,6 @@ class LsmEngine final : public Engine {
   void begin_turn() override { log_.begin_turn(); }
   void end_turn() override { log_.end_turn(); }
   std::optional<Result<Lookup>> get_if_cached(BytesView key) override;
-  std::vector<std::optional<Result<Lookup>>> get_many_if_cached(
-      std::span<const BytesView> keys) override;
   void get(BytesView key, std::function<void(Result<Lookup>)> done) override;
   std::unique_ptr<EngineIterator> iterate(const KeyRange& range, bool reverse) override;
   std::shared_ptr<const EngineSnapshot> snapshot() override;

@@ -5,7 +5,6 @@
 //                └─ no such way, or a table is to be opened ─▶ Lane::read, all of it ─▶ done
 #include "libkv/base/planted.h"
 #include "libkv/storage/engines/lsm_engine.h"
-#include "libkv/storage/engines/multi_lookup.h"
 
 namespace kv {
 
@@ -29,20 +28,6 @@ std::optional<Result<Lookup>> LsmEngine::get_if_cached(BytesView key) {
   auto answer = look_up(*view_, *cache_, key, log_.last_sequence(), ReadMode::cached_only);
   if (answer) cache_->counters().gets.fetch_add(1, std::memory_order_relaxed);
   return answer;
-}
-
-std::vector<std::optional<Result<Lookup>>> LsmEngine::get_many_if_cached(
-    std::span<const BytesView> keys) {
-  if (closed_) return Engine::get_many_if_cached(keys);
-  std::vector<Result<Lookup>> found(keys.size());
-  const auto missing = look_up_many(*view_, *cache_, keys, log_.last_sequence(), found);
-  cache_->counters().gets.fetch_add(keys.size() - missing.size(), std::memory_order_relaxed);
-  std::vector<std::optional<Result<Lookup>>> answers(std::make_move_iterator(found.begin()),
-                                                     std::make_move_iterator(found.end()));
-  for (const size_t index : missing) answers[index].reset();
-  if (KV_PLANTED(memory_waits_for_a_lane) && !missing.empty())
-    for (auto& answer : answers) answer.reset();
-  return answers;
 }
 
 void LsmEngine::get(BytesView key, std::function<void(Result<Lookup>)> done) {

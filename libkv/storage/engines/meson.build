@@ -13,7 +13,6 @@ room_sources += files(
   'lsm_pace.cc',
   'lsm_reads.cc',
   'lsm_table_ingest.cc',
-  'multi_lookup.cc',
   'point_lookup.cc',
   'read_view.cc',
   'reclaimer.cc',

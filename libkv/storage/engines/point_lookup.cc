@@ -11,6 +11,14 @@ namespace kv {
 
 namespace {
 
+Lookup lookup_of(const Entry& entry, const std::shared_ptr<Memtable>& table, const ReadView& view) {
+  Lookup lookup;
+  lookup.found_in = FoundIn::memtable;
+  if (entry.kind == EntryKind::value && !view.masks(entry.key, entry.sequence))
+    lookup.value = SharedBytes(table, entry.value);
+  return lookup;
+}
+
 /// Returns the memtables' answer for `key`, a removal included; nothing if they do not know it.
 std::optional<Lookup> look_up_in_memtables(const ReadView& view, BytesView key, Sequence at) {
   if (const auto entry = view.active->find(key, at)) return lookup_of(*entry, view.active, view);
@@ -115,14 +123,6 @@ std::optional<Result<Lookup>> look_up_in_tables(const ReadView& view, TableCache
 }
 
 }  // namespace
-
-Lookup lookup_of(const Entry& entry, const std::shared_ptr<Memtable>& table, const ReadView& view) {
-  Lookup lookup;
-  lookup.found_in = FoundIn::memtable;
-  if (entry.kind == EntryKind::value && !view.masks(entry.key, entry.sequence))
-    lookup.value = SharedBytes(table, entry.value);
-  return lookup;
-}
 
 std::optional<Result<Lookup>> look_up(const ReadView& view, TableCache& cache, BytesView key,
                                       Sequence at, ReadMode mode, LookupStop* stop) {

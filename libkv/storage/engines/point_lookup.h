@@ -28,7 +28,4 @@ struct LookupStop {
 std::optional<Result<Lookup>> look_up(const ReadView& view, TableCache& cache, BytesView key,
                                       Sequence at, ReadMode mode, LookupStop* stop = nullptr);
 
-/// The answer that an entry of one of the view's memtables gives.
-Lookup lookup_of(const Entry& entry, const std::shared_ptr<Memtable>& table, const ReadView& view);
-
 }  // namespace kv

@@ -68,8 +68,6 @@ struct FingerprintTree::Leaf : Node {
   Leaf() : Node{0} {}
   /// Where `key` is, or nullptr.
   std::atomic<const ChainedEntry*>* find(BytesView key, uint8_t fingerprint);
-  /// Begins to fetch the entries that find() is to look at.
-  void prefetch(uint8_t fingerprint);
   template <typename IsWanted>
   std::atomic<const ChainedEntry*>* find_if(uint8_t fingerprint, const IsWanted& is_wanted);
   void append(const ChainedEntry* entry, uint8_t fingerprint);
@@ -100,13 +98,6 @@ std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find_if(uint8_t fingerp
 
 std::atomic<const ChainedEntry*>* FingerprintTree::Leaf::find(BytesView key, uint8_t fingerprint) {
   return find_if(fingerprint, [key](const ChainedEntry& entry) { return entry.key() == key; });
-}
-
-void FingerprintTree::Leaf::prefetch(uint8_t fingerprint) {
-  find_if(fingerprint, [](const ChainedEntry& entry) {
-    entry.prefetch();
-    return false;
-  });
 }
 
 void FingerprintTree::Leaf::append(const ChainedEntry* entry, uint8_t fingerprint) {
@@ -307,31 +298,6 @@ const ChainedEntry* FingerprintTree::find(BytesView key) const {
   Path path;
   const auto* slot = descend({Place::Where::at, key}, path)->find(key, fingerprint_of(key));
   return slot != nullptr ? slot->load(std::memory_order_acquire) : nullptr;
-}
-
-void FingerprintTree::find_many(std::span<const BytesView> keys, const ChainedEntry** found) const {
-  KV_ASSERT(keys.size() <= kKeysTogether);
-  std::array<Node*, kKeysTogether> nodes;
-  nodes.fill(root_.load(std::memory_order_acquire));
-  for (size_t level = nodes[0]->level; level > 0; --level) {
-    const size_t bytes = level > 1 ? Inner::bytes(kFanMax - 1) : sizeof(Leaf);
-    for (size_t i = 0; i < keys.size(); ++i) {
-      const auto* inner = static_cast<const Inner*>(nodes[i]);
-      nodes[i] =
-          inner->children()[inner->separators_up_to(keys[i], true)].load(std::memory_order_acquire);
-      for (size_t at = 0; at < bytes; at += kCacheLine)
-        __builtin_prefetch(reinterpret_cast<const char*>(nodes[i]) + at);
-    }
-  }
-  std::array<uint8_t, kKeysTogether> fingerprints;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    fingerprints[i] = fingerprint_of(keys[i]);
-    static_cast<Leaf*>(nodes[i])->prefetch(fingerprints[i]);
-  }
-  for (size_t i = 0; i < keys.size(); ++i) {
-    const auto* slot = static_cast<Leaf*>(nodes[i])->find(keys[i], fingerprints[i]);
-    found[i] = slot != nullptr ? slot->load(std::memory_order_acquire) : nullptr;
-  }
 }
 
 void FingerprintTree::insert(const Entry& entry) {

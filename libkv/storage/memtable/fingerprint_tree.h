@@ -92,9 +92,6 @@ class FingerprintTree {
 
   /// The key's newest version, or nullptr.
   const ChainedEntry* find(BytesView key) const;
-  /// The same for up to kKeysTogether keys. They descend side by side, so that their waits for
-  /// memory overlap.
-  void find_many(std::span<const BytesView> keys, const ChainedEntry** found) const;
   /// The leaf in which `key` is or would be; sorted from the first key that is not below it on, as
   /// who seeks a key mostly goes on behind it.
   void load(BytesView key, Page& page) const;

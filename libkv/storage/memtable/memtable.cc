@@ -155,13 +155,6 @@ std::optional<Entry> Memtable::find(BytesView key, Sequence at) const {
   return version_at(entries_.find(key), at);
 }
 
-void Memtable::find_many(std::span<const BytesView> keys, Sequence at,
-                         std::optional<Entry>* found) const {
-  std::array<const ChainedEntry*, FingerprintTree::kKeysTogether> newest;
-  entries_.find_many(keys, newest.data());
-  for (size_t i = 0; i < keys.size(); ++i) found[i] = version_at(newest[i], at);
-}
-
 std::unique_ptr<EntryIterator> Memtable::iterator() const {
   return std::make_unique<MemtableIterator>(shared_from_this(), entries_);
 }

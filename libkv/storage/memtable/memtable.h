@@ -34,8 +34,6 @@ class Memtable : public std::enable_shared_from_this<Memtable> {
   /// The newest version of `key` at or below `at`, a removal included, or nothing. Its views live
   /// as long as the memtable. Takes a step for each version above `at`.
   std::optional<Entry> find(BytesView key, Sequence at) const;
-  /// The same for up to FingerprintTree::kKeysTogether keys, in less time.
-  void find_many(std::span<const BytesView> keys, Sequence at, std::optional<Entry>* found) const;
 
   /// Holds the memtable. Sees entries added later too: its user filters by sequence.
   std::unique_ptr<EntryIterator> iterator() const;

@@ -27,8 +27,6 @@ class Block {
 
   /// Prefetches what the destructor will look at.
   void prefetch_end() const { bytes_.prefetch_end(); }
-  /// Prefetches what find() will look at.
-  void prefetch(uint64_t key_hash) const;
 
  private:
   friend class BlockIterator;

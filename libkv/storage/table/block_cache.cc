@@ -44,11 +44,6 @@ void BlockCache::limit_growth(uint64_t bytes) {
   large_bytes_ = 0;
 }
 
-void BlockCache::prefetch(Key key) {
-  const uint64_t hash = hash_of(key);
-  shards_[(hash >> 59) % kShards].prefetch(hash);
-}
-
 void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source source) {
   const size_t bytes = block->memory_bytes();
   if (bytes + kBytesBeside > shard_capacity_.load() ||
@@ -101,11 +96,6 @@ BlockCache::Shard::Slot* BlockCache::Shard::slot_of(Key key, uint64_t hash) {
   size_t at = hash & mask;
   while (slots_[at].key.table != 0 && !(slots_[at].key == key)) at = (at + 1) & mask;
   return &slots_[at];
-}
-
-void BlockCache::Shard::prefetch(uint64_t hash) {
-  const std::lock_guard lock(mutex_);
-  if (!slots_.empty()) __builtin_prefetch(&slots_[hash & (slots_.size() - 1)]);
 }
 
 std::shared_ptr<const Block> BlockCache::Shard::find(Key key, uint64_t hash) {

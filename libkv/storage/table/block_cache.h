@@ -52,8 +52,6 @@ class BlockCache {
   void limit_growth(uint64_t bytes);
 
   std::shared_ptr<const Block> find(Key key);
-  /// Prefetches what find() will look at.
-  void prefetch(Key key);
   /// Whether somebody waited for the block, maybe for the disk; or the system had it at once.
   enum class Source { disk, page_cache };
   void insert(Key key, std::shared_ptr<const Block> block, Source source);
@@ -62,7 +60,6 @@ class BlockCache {
  private:
   class Shard {
    public:
-    void prefetch(uint64_t hash);
     std::shared_ptr<const Block> find(Key key, uint64_t hash);
     /// Returns true if the block was admitted.
     bool insert(Key key, uint64_t hash, std::shared_ptr<const Block> block, Source source,

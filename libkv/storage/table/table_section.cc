@@ -33,13 +33,6 @@ bool TableSection::may_hold(uint64_t key_hash, LookupCounts& counts) const {
   return false;
 }
 
-Result<std::shared_ptr<const Block>> TableSection::cached_block(size_t block,
-                                                                LookupCounts& counts) const {
-  KV_ASSIGN(TableBlocks::DataRead read, read_block(block, ReadMode::cached_only));
-  counts.cache_hits += read.from_cache;
-  return std::move(read.block);
-}
-
 Result<TableLookup> TableSection::find_in(const std::shared_ptr<const Block>& block,
                                           const TableKey& key, LookupCounts& counts) const {
   TableLookup lookup;

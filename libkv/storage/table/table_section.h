@@ -43,8 +43,7 @@ class TableSection {
   /// The newest version of a key at or below a sequence. Errors: corrupt, io.
   Result<TableLookup> find(const TableKey& key, ReadMode mode, LookupCounts& counts) const;
 
-  // The steps of find(), for who takes them for many keys at once. What is prefetched comes
-  // into the processor's cache meanwhile. Blocks are numbered from 0 within the section.
+  // The steps of find(). Blocks are numbered from 0 within the section.
   void prefetch_filter(uint64_t key_hash) const { filter_.prefetch(key_hash); }
   bool may_hold(uint64_t key_hash, LookupCounts& counts) const;
   size_t blocks() const { return index_.blocks(); }
@@ -53,9 +52,6 @@ class TableSection {
   std::string last_key(size_t block) const { return index_.last_key(block); }
   Sequence last_sequence(size_t block) const { return index_.last_sequence(block); }
   uint64_t payload_bytes(size_t block) const { return index_.handle(block).payload_bytes; }
-  void prefetch_block(size_t block) const { blocks_->prefetch(index_.handle(block)); }
-  /// Null: only the disk has it. Errors: corrupt, io.
-  Result<std::shared_ptr<const Block>> cached_block(size_t block, LookupCounts& counts) const;
   /// Errors: corrupt.
   Result<TableLookup> find_in(const std::shared_ptr<const Block>& block, const TableKey& key,
                               LookupCounts& counts) const;

@@ -49,7 +49,6 @@ class FakeEngine final : public Engine {
   std::optional<ErrorKind> refuse_with;
   bool is_on_reserved_segments = false;
   int syncs_asked = 0;
-  int lookups_of_many = 0;
   int turns_begun = 0;
   size_t rows_removed_by_flushes = 0;
   std::vector<std::string> iterated;  ///< Where each iterator began.
@@ -140,11 +139,6 @@ class FakeEngine final : public Engine {
   std::optional<Result<Lookup>> get_if_cached(BytesView key) override {
     if (all_cold || cold.count(std::string(key)) != 0) return std::nullopt;
     return look_up(std::string(key), FoundIn::memtable);
-  }
-  std::vector<std::optional<Result<Lookup>>> get_many_if_cached(
-      std::span<const BytesView> keys) override {
-    ++lookups_of_many;
-    return Engine::get_many_if_cached(keys);
   }
   void get(BytesView key, std::function<void(Result<Lookup>)> done) override {
     reads_.emplace_back(std::string(key), std::move(done));

@@ -89,15 +89,12 @@ TEST_F(ReadTest, AReadFromTheDiskHoldsNothingUp) {
   EXPECT_EQ(values(answers.last<msg::ReadDone>().record), std::vector<std::string>{"v"});
 }
 
-TEST_F(ReadTest, ReadsOfOneFrameAreLookedUpTogether) {
+TEST_F(ReadTest, ReadsThatWaitForTheDiskDelayNoOthers) {
   open();
   for (int i = 0; i < 20; ++i) mint("k" + std::to_string(i), "v" + std::to_string(i));
   engine->cold = {own_key("k3"), own_key("k7")};
   for (int i = 0; i < 20; ++i)
-    replica->gather({static_cast<uint64_t>(i)}, read_of("k" + std::to_string(i)));
-  EXPECT_EQ(engine->lookups_of_many, 1) << "the first sixteen";
-  replica->serve_gathered();
-  EXPECT_EQ(engine->lookups_of_many, 2);
+    replica->on({static_cast<uint64_t>(i)}, read_of("k" + std::to_string(i)));
   ASSERT_EQ(answers.all<msg::ReadDone>().size(), 18u) << "two wait for the disk, for themselves";
   ASSERT_EQ(engine->waiting_reads(), 2u);
   while (engine->waiting_reads() > 0) engine->answer_read();
@@ -109,10 +106,9 @@ TEST_F(ReadTest, ReadsOfOneFrameAreLookedUpTogether) {
 TEST_F(ReadTest, AReadSeesTheWritesBeforeItInItsFrameAndNoOthers) {
   open();
   mint("k", "before");
-  replica->gather({1}, read_of("k"));
-  replica->gather({1}, mint_of("k", "after"));
-  replica->gather({2}, read_of("k"));
-  replica->serve_gathered();
+  replica->on({1}, read_of("k"));
+  replica->on({1}, mint_of("k", "after"));
+  replica->on({2}, read_of("k"));
   const auto& done = answers.all<msg::ReadDone>();
   ASSERT_EQ(done.size(), 2u);
   EXPECT_EQ(values(done[0].second.record), std::vector<std::string>{"before"});
@@ -121,21 +117,11 @@ TEST_F(ReadTest, AReadSeesTheWritesBeforeItInItsFrameAndNoOthers) {
 
 TEST_F(ReadTest, TwoPutsOfOneKeyInOneFrameFollowEachOther) {
   open();
-  replica->gather({1}, mint_of("k", "first"));
-  replica->gather({1}, mint_of("k", "second"));
+  replica->on({1}, mint_of("k", "first"));
+  replica->on({1}, mint_of("k", "second"));
   const Record record = read("k").record;
-  EXPECT_EQ(engine->lookups_of_many, 1);
   EXPECT_EQ(values(record), std::vector<std::string>{"second"});
   EXPECT_TRUE(record.context.covers(answers.all<msg::MintMade>()[0].second.record.context));
-}
-
-TEST_F(ReadTest, AReadBeforeAMapInItsFrameIsAnsweredByTheOlder) {
-  open();
-  mint("k", "v");
-  replica->gather({1}, read_of("k"));
-  replica->set_map(map_with_rows(6, [](PartitionRow& row) { row.slots[0].owner = 6; }));
-  replica->serve_gathered();
-  EXPECT_EQ(answers.last<msg::ReadDone>().answer, Answer::ok);
 }
 
 TEST_F(ReadTest, WhatWasPlannedBeforeAMapIsNotAnsweredAfterIt) {

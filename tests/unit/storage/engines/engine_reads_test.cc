@@ -188,23 +188,6 @@ TEST_P(EngineReadsTest, ManyKeysHaveTheirAnswersInTheirOrder) {
   EXPECT_EQ(executor_->beside > 0, GetParam() != Reads::refused);
 }
 
-TEST_P(EngineReadsTest, ManyKeysInMemoryAreAnsweredAtOnceAndTheOthersNot) {
-  std::vector<std::string> keys;
-  for (int i = kKeys + 49; i >= 0; i -= 7) keys.push_back(key(i));
-  const std::vector<BytesView> views(keys.begin(), keys.end());
-  const auto answers = engine_->get_many_if_cached(views);
-  ASSERT_EQ(answers.size(), keys.size());
-  size_t answered = 0;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    ASSERT_EQ(answers[i].has_value(), engine_->get_if_cached(keys[i]).has_value()) << keys[i];
-    if (!answers[i]) continue;
-    ++answered;
-    expect_right(std::stoi(keys[i].substr(3)) - 1000, *answers[i]);
-  }
-  EXPECT_GT(answered, 0u);
-  EXPECT_LT(answered, keys.size());
-}
-
 TEST_P(EngineReadsTest, GetsOfOneBlockShareARead) {
   const EngineStats before = engine_->stats();
   for (int i = 20; i < 40; ++i) get(i);
@@ -221,30 +204,6 @@ TEST_P(EngineReadsTest, GetsOfOneBlockShareARead) {
   EXPECT_GT(after.disk_reads, before.disk_reads);
   EXPECT_EQ(after.disk_reads_of_gets - before.disk_reads_of_gets,
             after.disk_reads - before.disk_reads);
-}
-
-// A full cache need not take what the system had, but one call asks the system only once.
-TEST_P(EngineReadsTest, KeysOfOneCallShareABlockThatTheCacheDoesNotTake) {
-  disk_.set_page_cache(100);
-  std::vector<std::string> keys;
-  for (int i = 20; i < 36; ++i) keys.push_back(key(i));
-  const std::vector<BytesView> views(keys.begin(), keys.end());
-  const auto reads_of_a_call = [&] {
-    const EngineStats before = engine_->stats();
-    const auto answers = engine_->get_many_if_cached(views);
-    for (size_t i = 0; i < keys.size(); ++i) {
-      EXPECT_TRUE(answers[i]) << keys[i];
-      if (answers[i]) expect_right(static_cast<int>(20 + i), *answers[i]);
-    }
-    const EngineStats after = engine_->stats();
-    EXPECT_EQ(after.cache_hits + after.cache_misses - before.cache_hits - before.cache_misses,
-              keys.size());
-    return after.cache_misses - before.cache_misses;
-  };
-  const uint64_t reads = reads_of_a_call();
-  EXPECT_GE(reads, 1u);
-  EXPECT_LE(reads, 6u);
-  EXPECT_EQ(reads_of_a_call(), reads) << "nothing was kept";
 }
 
 /// What is counted of the reads of a key, whoever makes them.
@@ -265,14 +224,8 @@ TEST_P(EngineReadsTest, AKeyCountsOnceHoweverOftenItIsLookedUp) {
   };
   const auto expected = count([&](BytesView key) { ASSERT_TRUE(engine_->snapshot()->get(key)); });
   EXPECT_GT(expected[1], 100u) << "filters are asked";
-  // In all the ways in which a kv-node asks.
   EXPECT_EQ(expected, count([&](BytesView key) {
               if (engine_->get_if_cached(key)) return;
-              engine_->get(key, [](const Result<Lookup>& found) { EXPECT_TRUE(found); });
-              run_until_idle();
-            }));
-  EXPECT_EQ(expected, count([&](BytesView key) {
-              if (engine_->get_many_if_cached({&key, 1}).front()) return;
               engine_->get(key, [](const Result<Lookup>& found) { EXPECT_TRUE(found); });
               run_until_idle();
             }));

@@ -35,11 +35,6 @@ class ModelledTable {
     const bool is_there = expected != model_.end() && expected->first.first == key;
     ASSERT_EQ(found.has_value(), is_there);
     if (is_there) check_entry(*found, expected);
-    const BytesView keys[] = {"", key, "\xff"};
-    std::optional<Entry> together[3];
-    table_->find_many(keys, at, together);
-    ASSERT_EQ(together[1].has_value(), is_there);
-    if (is_there) check_entry(*together[1], expected);
   }
   void check_seek(const std::string& key, Sequence at) const {
     const auto walk = table_->iterator();
