@@ -4,40 +4,19 @@
 #include <type_traits>
 #include <vector>
 
-#include "libkv/base/planted.h"
-#include "libkv/coordinator/client_routes.h"
 #include "libkv/coordinator/role_check.h"
-#include "libkv/model/latency_report.h"
 
 namespace kv {
 
 namespace {
-
-template <typename Request>
-using ReplyFor = std::conditional_t<
-    std::is_same_v<Request, msg::ClientScan>, msg::ScanDone,
-    std::conditional_t<std::is_same_v<Request, msg::ClientGet>, msg::GetDone, msg::PutDone>>;
-
-/// A watch mostly waits, and has its own limits. A request that another coordinator has handed on
-/// was admitted there.
-template <typename Request>
-bool needs_admission(const Request& request, bool is_from_member) {
-  if constexpr (requires { request.watch; }) return request.watch.watcher == 0;
-  if constexpr (requires { request.handed_on; }) return !request.handed_on || !is_from_member;
-  return true;
-}
 
 RequestAdmission::Settings admission_settings(size_t memory_bytes, Clock& clock) {
   const Duration offset = clock.wall().time_since_epoch() - clock.now().time_since_epoch();
   return {{.cost_max = memory_bytes / 4, .wall_offset = offset}, memory_bytes / 8};
 }
 
-/// Between looks at which kv-nodes' clocks are to be asked for.
-constexpr Duration kClockInterval = 1s;
 /// A client that waits for a transfer is told so this often.
 constexpr Duration kUnderwayInterval = 500ms;
-/// Marks a Hello as a trial, because a kv-node before 0.6.0 does not return the padding.
-constexpr msg::RequestId kTrialId = 2;
 
 /// What a request makes its operation hold.
 size_t bytes_of(const msg::ClientPut& request) {
@@ -54,13 +33,6 @@ size_t bytes_of(const RegisterKey& key) {
 }
 size_t bytes_of(const msg::ClientScan& request) {
   return request.from.size() + request.to.size();
-}
-
-/// True if the put sets an expiry, or if its timestamp decides whether it wins.
-bool needs_time(const msg::ClientPut& put, const Keyspace& keyspace) {
-  const bool expires = put.ttl != Duration::zero() || put.expires_at != WallTime() ||
-                       keyspace.ttl != Duration::zero();
-  return keyspace.last_write_wins || (expires && !put.tombstone);
 }
 
 /// Returns true if the request succeeded, and a fallback was counted for its quorum.
@@ -164,10 +136,7 @@ struct CoordinatorService::Receiver {
     service.outbox_.add(
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
   }
-  void on(msg::HelloDone&& told) const {
-    service.routing_.hear_clock(told.member, told.now, now);
-    if (told.id == kTrialId) service.routing_.on_trial_answered(told.member, now);
-  }
+  void on(msg::HelloDone&& told) const { service.nodes_.on_hello_done(told, now); }
   void on(msg::Ask&& ask) const { service.admin_.on_ask(from, ask, now); }
   void on_malformed(const Malformed& request) const {
     refuse_malformed(request, from, service.outbox_);
@@ -276,13 +245,7 @@ void CoordinatorService::begin_event(Instant now) {
 void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const Instant now = environment_.clock.now();
   begin_event(now);
-  routing_.silence().find_reconnected(
-      [this](MemberNumber member) { return !is_out_of_reach(member); }, now);
-  // An answer to a request that has ended is a sign of life, too.
-  const auto node = node_members_.find(from);
-  answering_ = node != node_members_.end() ? node->second : 0;
-  if (answering_ != 0) routing_.silence().heard(answering_);
-  backlogs_.erase(answering_);
+  answering_ = nodes_.on_frame(from, now);
   admission_.set_held_bytes(operations_bytes());
   const std::string key = transport_.key_of(from);
   const ClientAccess* access = watch_.map() && !key.empty() ? watch_.map()->client(key) : nullptr;
@@ -302,287 +265,8 @@ void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
                        &frames_, receiver));
 }
 
-template <typename Reply>
-void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
-                                std::string detail) {
-  ++counters_.answers_refused;
-  Reply reply;
-  reply.id = id;
-  reply.answer = answer;
-  reply.detail = std::move(detail);
-  reply.epoch = watch_.view().epoch();
-  requests_.note_outcome(reply);
-  admission_.on_reply(client, reply, event_at_);
-  outbox_.add(client, reply);
-}
-
-std::optional<CoordinatorService::Objection> CoordinatorService::why_not_serving() const {
-  if (takes_no_more_) return Objection{Answer::busy, "this coordinator is stopping"};
-  if (!watch_.map()) return Objection{Answer::no_map, kNoMapYet};
-  // A member that has left no longer learns who is up.
-  const MemberInfo* self = watch_.map()->member(self_.number);
-  if (self == nullptr || (self->state == MemberState::dead && !KV_PLANTED(count_the_dead)))
-    return Objection{Answer::no_map,
-                     "member " + std::to_string(self_.number) + " is not in the cluster any more"};
-  if (watch_.identity().is_displaced())
-    return Objection{Answer::no_map, watch_.identity().why_displaced(environment_.clock.now())};
-  if (watch_.clock().is_pending())
-    return Objection{Answer::busy,
-                     "this member has just started, and waits for the others' clocks"};
-  return std::nullopt;
-}
-
-bool CoordinatorService::is_saturated(Instant now) {
-  constexpr Duration kMeasuredTimeMin = 250ms;
-  if (settings_.processor_use && now - processor_read_at_ >= kMeasuredTimeMin) {
-    const ProcessorUse before = std::exchange(processor_use_, settings_.processor_use());
-    was_saturated_ =
-        kv::is_saturated(before, processor_use_, now - std::exchange(processor_read_at_, now));
-  }
-  return was_saturated_;
-}
-
-void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& request,
-                                     const ClientAccess* access, Instant now) {
-  msg::Routes routes;
-  routes.id = request.id;
-  routes.member = self_.number;
-  routes.epoch = watch_.view().epoch();
-  routes.clock = clock_;
-  routes.now = now.time_since_epoch();
-  if (auto objection = why_not_serving()) {
-    routes.answer = objection->answer;
-    routes.detail = std::move(objection->detail);
-    return outbox_.add(client, routes);
-  }
-  const ClusterMap& map = *watch_.map();
-  const MemberInfo& self = *map.member(self_.number);
-  routes.cluster = map.cluster;
-  routes.dc = self.labels.dc;
-  routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
-  routes.suspect = sole_suspect(watch_.view(), self, routing_);
-  routes.padding = request.padding.substr(0, Probation::padding().size());
-  routes.requests = counters_.requests + 1;
-  routes.is_saturated = is_saturated(now);
-  routes.has_ring = request.with_ring;
-  if (request.with_ring) routes.ring = ring_for_client(map, routes.dc, access);
-  outbox_.add(client, routes);
-}
-
-/// Refuses the request and returns null if it cannot be served here.
-template <typename Request>
-const Keyspace* CoordinatorService::keyspace_for(const Request& request, PeerId client) {
-  const auto no = [&](Answer answer, std::string detail) {
-    refuse<ReplyFor<Request>>(client, request.id, answer, std::move(detail));
-    return nullptr;
-  };
-  if (auto objection = why_not_serving())
-    return no(objection->answer, std::move(objection->detail));
-  if (const size_t open = operations() + cp_.open(); open >= limits::requests_in_flight_max) {
-    ++counters_.busy;
-    return no(Answer::busy, std::to_string(open) + " operations are in flight");
-  }
-  const Keyspace* keyspace = watch_.map()->keyspace(request.keyspace);
-  return keyspace != nullptr ? keyspace : no(Answer::not_found, "no keyspace " + request.keyspace);
-}
-
-/// Refuses a read, and returns true, if its connection holds too many unread replies.
-template <typename Reply>
-bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
-  if (!unsent_.is_backed_up(client)) return false;
-  ++counters_.busy;
-  refuse<Reply>(client, id, Answer::busy,
-                std::string(kOverloaded) + "this connection has not read its earlier replies");
-  return true;
-}
-
-/// Returns Duration::max() if there is none. The put loses it, because it may be handed on.
-Duration CoordinatorService::take_fallback_deadline(PeerId client, msg::ClientPut* put,
-                                                    Instant now) const {
-  Duration until = std::exchange(put->fallback_until, {});
-  const Duration extension = std::exchange(put->extension, {});
-  if (until <= Duration::zero() || put->clock == clock_) return Duration::max();
-  if (put->fallback_clock == 0) {
-    const std::optional<Duration> age = transport_.connection_age(client);
-    if (!age) return Duration::max();
-    until = now.time_since_epoch() + std::min(until - *age, limits::request_timeout_max);
-  } else if (put->fallback_clock != clock_) {
-    return Duration::max();
-  }
-  const Duration left = until - now.time_since_epoch();
-  const Duration time = std::clamp(put->time_left, {}, limits::request_timeout_max);
-  if (extension <= Duration::zero() || left > time / 2) return until;
-  put->extension = std::min(extension, limits::request_timeout_max);
-  put->begun_ago += time - left;
-  return until + put->extension;
-}
-
-/// Refuses a request that has lain in the socket, or been on its way, for most of its time. It
-/// would hardly finish, and the requests behind it would be late, too.
-template <typename Request>
-bool CoordinatorService::is_in_time(PeerId client, Request* request, Instant now) {
-  constexpr bool kMayWrite = requires {
-    request->put;
-  };
-  if (KV_PLANTED(begin_late_puts)) return true;
-  Duration until = Duration::max();
-  if constexpr (requires { request->fallback_until; })
-    until = take_fallback_deadline(client, request, now);
-  if (request->clock == clock_) {
-    until = request->until;
-  } else {
-    request->time_left = std::min(request->time_left, limits::request_timeout_max);
-    const std::optional<Instant> since = pause_backlog_.since(now);
-    if (kMayWrite && since && !KV_PLANTED(trust_backlog_after_pause))
-      until = std::min(until, since->time_since_epoch() + request->time_left);
-    if (until == Duration::max()) return true;
-  }
-  if (until <= now.time_since_epoch() + request->time_left / 4) {
-    refuse<ReplyFor<Request>>(client, request->id, Answer::late, "its time was over");
-    return false;
-  }
-  const Duration left = std::min(request->time_left, until - now.time_since_epoch());
-  if constexpr (requires { request->begun_ago; }) request->begun_ago += request->time_left - left;
-  // Until its client retries, a read keeps its time, from which its patience with replicas derives.
-  if (kMayWrite || left < request->time_left / 3 * 2) request->time_left = left;
-  return true;
-}
-
-template <typename Request>
-void CoordinatorService::arrive(const RequestAdmission::Origin& origin, Request& request,
-                                Instant now) {
-  ++counters_.requests;
-  const Keyspace* keyspace = keyspace_for(request, origin.connection);
-  if (keyspace == nullptr || !is_in_time(origin.connection, &request, now)) return;
-  if (!needs_admission(request, origin.client == 0) ||
-      admission_.admit(origin, keyspace->id, request, now))
-    start(origin.connection, request, *keyspace, now);
-}
-
-void CoordinatorService::start_waiting() {
-  if (admission_.waiting() == 0) return;
-  const Instant now = event_at_ = environment_.clock.now();
-  wall_ = watch_.clock().wall();
-  admission_.set_held_bytes(operations_bytes());
-  while (std::optional<RequestAdmission::Turn> turn = admission_.next(now)) {
-    const PeerId client = turn->connection;
-    if (const auto* underway = std::get_if<msg::Underway>(&turn->message)) {
-      outbox_.add(client, *underway);
-      continue;
-    }
-    if (auto* refusal = std::get_if<ClientReply>(&turn->message)) {
-      ++counters_.busy;
-      std::visit([this](auto& each) { each.epoch = watch_.view().epoch(); }, *refusal);
-      reply(client, *refusal);
-      continue;
-    }
-    std::visit(
-        [&](auto& request) {
-          if (const Keyspace* keyspace = keyspace_for(request, client))
-            start(client, request, *keyspace, now);
-        },
-        std::get<ClientMessage>(turn->message));
-  }
-}
-
-void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Keyspace& keyspace,
-                               Instant now) {
-  const auto no = [&](std::string detail) {
-    refuse<msg::PutDone>(client, request.id, Answer::invalid, std::move(detail));
-  };
-  if (keyspace.is_read_only)
-    return refuse<msg::PutDone>(client, request.id, Answer::denied, read_only_text(keyspace.name));
-  if (request.key.empty()) return no("a key must not be empty");
-  if (request.key.size() > limits::key_bytes_max)
-    return no("a key of " + std::to_string(request.key.size()) + " bytes is over the limit of " +
-              std::to_string(limits::key_bytes_max));
-  if (request.value.size() > settings_.value_bytes_max)
-    return no("a value of " + std::to_string(request.value.size()) +
-              " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
-              " (value_bytes_max)");
-  if (watch_.clock().is_disputed() && needs_time(request, keyspace))
-    return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
-  if (keyspace.kind == KeyspaceKind::cp)
-    return take(cp_.put(client, std::move(request), keyspace, now), now);
-  if (request.condition != ConditionKind::none)
-    return no("keyspace " + request.keyspace +
-              " has no conditional puts: they need a keyspace made with --kind cp");
-  // Without a deadline, nothing shows how long a retry was on its way. If it seemed younger than it
-  // is, a replica that has forgotten the earlier try would be sure that there was none.
-  if (request.in_doubt && request.clock != clock_)
-    request.begun_ago += std::clamp(request.timeout, Duration::zero(), limits::request_timeout_max);
-  begin_keyed(put_groups_, settings_.put, client, std::move(request), keyspace, now);
-}
-
-void CoordinatorService::start(PeerId client, msg::ClientGet& request, const Keyspace& keyspace,
-                               Instant now) {
-  if (refuses_read<msg::GetDone>(client, request.id)) return;
-  hedges_.on_request();
-  if (request.key.empty() || request.key.size() > limits::key_bytes_max)
-    return refuse<msg::GetDone>(client, request.id, Answer::invalid,
-                                "a key has 1 to " + std::to_string(limits::key_bytes_max) +
-                                    " bytes, not " + std::to_string(request.key.size()));
-  if (keyspace.kind != KeyspaceKind::cp)
-    return begin_keyed(get_groups_, settings_.get, client, std::move(request), keyspace, now);
-  if (!begin_in_group(get_groups_, client, request, keyspace, now))
-    take(cp_.get(client, std::move(request), keyspace, now), now);
-}
-
-/// A read changes nothing, so a linearizable get that its group could not answer begins anew.
-void CoordinatorService::begin_get_again(msg::ClientGet request, const GroupOrigin& origin) {
-  const Instant now = environment_.clock.now();
-  if (now - origin.begun >= time_for_get(request.time_left))
-    return reply(origin.client,
-                 refusal_to(request, Answer::unavailable, "the replicas did not answer in time"));
-  request.time_left = std::max<Duration>(request.time_left - (now - origin.begun), 1ms);
-  const Keyspace* keyspace = keyspace_for(request, origin.client);
-  if (keyspace == nullptr) return;
-  if (keyspace->created > origin.epoch)
-    return refuse<msg::GetDone>(origin.client, request.id, Answer::unavailable,
-                                "the keyspace was emptied meanwhile");
-  take(cp_.get(origin.client, std::move(request), *keyspace, now), now);
-}
-
-/// Returns false, and leaves the request as it is, if it needs a machine.
-template <typename Group>
-bool CoordinatorService::begin_in_group(GroupDesk<Group>& desk, PeerId client,
-                                        typename Group::Request& request, const Keyspace& keyspace,
-                                        Instant now) {
-  const MapPointer& map = watch_.map();
-  const uint64_t number = desk.begin(client, request, map, keyspace, moment(now), &group_actions_);
-  if (number == 0) return false;
-  ++counters_.grouped;
-  perform_in_group(number, {client, now, map->epoch}, now);
-  return true;
-}
-
 void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {
   std::visit(CpStep{*this, now}, next);
-}
-
-void CoordinatorService::start(PeerId client, msg::ClientTxn& request, const Keyspace& keyspace,
-                               Instant now) {
-  if (demand_of(request).values > 0 && refuses_read<msg::PutDone>(client, request.id)) return;
-  take(
-      cp_.transaction(client, std::move(request), keyspace, settings_.value_bytes_max, moment(now)),
-      now);
-}
-
-void CoordinatorService::begin_step(PeerId coordinator, msg::TxnStep&& step, Instant now) {
-  if (keyspace_for(step.put, coordinator) != nullptr)
-    take(cp_.step(coordinator, std::move(step), now), now);
-}
-
-void CoordinatorService::pause_transactions(const msg::PauseTransactions& request, Instant now,
-                                            bool is_passed_on) {
-  const Keyspace* keyspace = watch_.map() ? watch_.map()->keyspace(request.keyspace) : nullptr;
-  if (keyspace == nullptr || !keyspace->may_have_intents()) return;
-  if (!transactions_.pause(request, now, is_passed_on) || is_passed_on) return;
-  for (const MemberInfo& member : watch_.map()->members) {
-    if (member.number == self_.number) continue;
-    const Addressee to = watch_.coordinator(member.number);
-    if (to.peer != PeerId::none && !transport_.is_away(to.peer)) outbox_.add(to, request);
-  }
 }
 
 void CoordinatorService::serve_transactions() {
@@ -601,43 +285,10 @@ void CoordinatorService::serve_transactions() {
   }
 }
 
-void CoordinatorService::start(PeerId client, msg::ClientScan& request, const Keyspace& keyspace,
-                               Instant now) {
-  if (refuses_read<msg::ScanDone>(client, request.id)) return;
-  if (request.watch.watcher != 0) {
-    if (const bool resumes = request.intents == msg::IntentPoll::resume;
-        resumes || request.intents == msg::IntentPoll::pause)
-      pause_transactions({keyspace.id, resumes}, now, false);
-    WatchDeskActions actions;
-    const ClientAccess* access = watch_.map()->client(transport_.key_of(client));
-    watchers_.begin(client, TrafficStats::number_of(access), std::move(request), *watch_.map(),
-                    keyspace, now, &actions);
-    return perform(actions);
-  }
-  const uint64_t number = next_operation_++;
-  ScanPlan plan = scan_plan_for(watch_.map(), keyspace, request, routing_, now);
-  auto machine = std::make_unique<ScanMachine>(settings_.scan, std::move(request), std::move(plan),
-                                               number << kRequestIdBits);
-  begin(number, client, std::move(machine), now);
-}
-
-template <typename Group>
-void CoordinatorService::begin_keyed(GroupDesk<Group>& desk,
-                                     const typename Group::Settings& settings, PeerId client,
-                                     typename Group::Request&& request, const Keyspace& keyspace,
-                                     Instant now) {
-  if (begin_in_group(desk, client, request, keyspace, now)) return;
-  const uint64_t number = next_operation_++;
-  Plan plan = plan_for(watch_.map(), keyspace, request.key.view(), routing_, now);
-  auto machine = std::make_unique<typename Group::Machine>(
-      settings, std::move(request), std::move(plan), number << kRequestIdBits);
-  begin(number, client, std::move(machine), now);
-}
-
 void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now) {
   CoordinatorActions& actions = group_actions_;
   std::vector<msg::RequestId> not_sent;
-  send(actions.to_nodes, now, &not_sent);
+  nodes_.send(actions.to_nodes, now, &not_sent);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   if (actions.reply) {
     requests_.note_latency(*actions.reply, now - origin.begun);
@@ -682,22 +333,21 @@ size_t CoordinatorService::operations_bytes() const {
   return operations_bytes_ + put_groups_.bytes() + get_groups_.bytes() + transactions_.bytes();
 }
 
-template <typename M>
-void CoordinatorService::begin(uint64_t number, PeerId client, std::unique_ptr<M> machine,
-                               Instant now) {
-  M& started = *machine;
-  const size_t bytes = bytes_of(started.request());
-  operations_bytes_ += bytes;
+void CoordinatorService::begin(uint64_t number, PeerId client, Machine machine, Instant now) {
   Operation& operation =
       operations_
-          .emplace(
-              number,
-              Operation{client, now, std::move(machine), bytes, watch_.map()->epoch, 0, false, {}})
+          .emplace(number,
+                   Operation{client, now, std::move(machine), 0, watch_.map()->epoch, 0, false, {}})
           .first->second;
-  if constexpr (requires { started.request().traced; })
-    if (started.request().traced) traces_.begin(number, client, started.request().id, now);
   CoordinatorActions actions = no_actions();
-  started.start(moment(now), &actions);
+  std::visit(
+      [&](auto& started) {
+        set_bytes(operation, bytes_of(started->request()));
+        if constexpr (requires { started->request().traced; })
+          if (started->request().traced) traces_.begin(number, client, started->request().id, now);
+        started->start(moment(now), &actions);
+      },
+      operation.machine);
   perform(number, operation, actions, now);
 }
 
@@ -758,53 +408,10 @@ CoordinatorActions CoordinatorService::no_actions() {
   return actions;
 }
 
-/// A paused kv-node will work through all that waits in its sockets, although nobody wants the
-/// answers any more. So one that was given up gets few requests.
-bool CoordinatorService::may_add_to_backlog(MemberNumber member, Instant now) {
-  constexpr unsigned kBacklogMax = 128;
-  if (routing_.silence_of(member, now) < routing_.patience()) return true;
-  Backlog& backlog = backlogs_[member];
-  if (backlog.requests >= kBacklogMax && now - backlog.sent_at < MemberSilence::kLookInterval)
-    return false;
-  backlog = {backlog.requests + 1, now};
-  return true;
-}
-
-void CoordinatorService::send(const std::vector<ToNode>& requests, Instant now,
-                              std::vector<msg::RequestId>* not_sent) {
-  for (const ToNode& request : requests) {
-    const Addressee to = watch_.node(request.to);
-    const bool is_dead = watch_.map()->is_dead(request.to) && !KV_PLANTED(count_the_dead);
-    const PeerId peer = is_dead ? PeerId::none : to.peer;
-    std::visit(
-        [&](const auto& message) {
-          // A search cannot do without a certain member: its question waits for the connection,
-          // and only the dead are not waited for.
-          constexpr bool kWaits = std::is_same_v<std::decay_t<decltype(message)>, msg::FindPut>;
-          const bool is_lost =
-              peer == PeerId::none ||
-              (kWaits ? transport_.is_dead(peer)
-                      : transport_.is_away(peer) || watch_.identity().leads_elsewhere(request.to));
-          if (!kWaits && !is_lost && !may_add_to_backlog(request.to, now))
-            return not_sent->push_back(message.id);
-          if (is_lost) {
-            not_sent->push_back(message.id);
-            routing_.silence().disconnected(request.to, now);
-          } else {
-            routing_.silence().asked(request.to, now);
-            if constexpr (std::is_same_v<decltype(message), const msg::Read&>)
-              routing_.on_read_sent(request.to, message.id, now);
-          }
-          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
-        },
-        request.message);
-  }
-}
-
 void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions& actions,
                                  Instant now) {
   std::vector<msg::RequestId> not_sent;
-  send(actions.to_nodes, now, &not_sent);
+  nodes_.send(actions.to_nodes, now, &not_sent);
   if (traces_.any()) traces_.asked(number, actions.to_nodes, now);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   actions.to_nodes.clear();
@@ -961,40 +568,10 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
   perform(number, operation, actions, now);
 }
 
-/// Before anything is minted at a kv-node its clock must be known; mints tell it from then on.
-void CoordinatorService::ask_clocks(Instant now) {
-  for (const MemberNumber member : routing_.clocks_to_ask(now)) say_hello(member, now);
-  clocks_due_ = now + kClockInterval;
-}
-
-bool CoordinatorService::is_out_of_reach(MemberNumber member) {
-  const PeerId peer = watch_.node(member).peer;
-  return peer == PeerId::none || transport_.is_away(peer) ||
-         watch_.identity().leads_elsewhere(member);
-}
-
-void CoordinatorService::probe(Instant now) {
-  for (const MemberNumber member : routing_.silence().on_tick(now)) {
-    if (is_out_of_reach(member)) routing_.silence().disconnected(member, now);
-    say_hello(member, now);
-  }
-  for (const MemberNumber member : routing_.take_due_trials(now)) {
-    outbox_.add(watch_.node(member), msg::Hello{kTrialId, 0, "", Probation::padding()});
-    routing_.silence().asked(member, now);
-  }
-}
-
-void CoordinatorService::say_hello(MemberNumber member, Instant now) {
-  outbox_.add(watch_.node(member), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
-  routing_.silence().asked(member, now);
-}
-
 void CoordinatorService::on_view(Instant now) {
   routing_.on_view(watch_.view());
-  node_members_.clear();
+  nodes_.on_view();
   if (watch_.map()) {
-    for (const MemberInfo& member : watch_.map()->members)
-      node_members_[watch_.node(member.number).peer] = member.number;
     // A dead coordinator's intents make keys contended. Only an existing connection shows at once
     // that their requests must not be handed to it.
     if (watch_.map()->may_have_intents())
@@ -1004,7 +581,7 @@ void CoordinatorService::on_view(Instant now) {
     if (std::ranges::any_of(watch_.map()->keyspaces, &Keyspace::is_read_only))
       for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
   }
-  ask_clocks(now);
+  nodes_.ask_clocks(now);
   admin_.on_view(now);
   WatchDeskActions ended;
   watchers_.on_map(watch_.view().epoch(), &ended);
@@ -1045,9 +622,9 @@ void CoordinatorService::on_transfers(const Transfers& transfers, Instant now) {
 
 Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
-                   get_groups_.next_wake(), admin_.next_wake(), clocks_due_, cp_.next_wake(),
-                   transactions_.next_wake(), watchers_.next_wake(), routing_.next_wake(),
-                   admission_.next_wake()});
+                   get_groups_.next_wake(), admin_.next_wake(), nodes_.clocks_due(),
+                   cp_.next_wake(), transactions_.next_wake(), watchers_.next_wake(),
+                   routing_.next_wake(), admission_.next_wake()});
 }
 
 /// A get that leaves its group asks further replicas. If those that it waits for are only busy,
@@ -1071,9 +648,9 @@ void CoordinatorService::on_tick(Instant now) {
   WatchDeskActions ended;
   watchers_.on_tick(now, &ended);
   perform(ended);
-  if (now >= clocks_due_) ask_clocks(now);
+  if (now >= nodes_.clocks_due()) nodes_.ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
-  probe(now);
+  nodes_.probe(now);
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
   hedge_late_gets(now);
   const auto wake_of = [this](uint64_t number) {
@@ -1135,103 +712,6 @@ void CoordinatorService::abandon_all() {
   watchers_.abandon_all(&ended);
   perform(ended);
   outbox_.flush();
-}
-
-/// True for an unanswered write that was admitted before its keyspace became read-only.
-bool CoordinatorService::writes_to_read_only(const Operation& operation) const {
-  const auto* put = std::get_if<std::unique_ptr<PutMachine>>(&operation.machine);
-  const auto* rounds = std::get_if<std::unique_ptr<RegisterMachine>>(&operation.machine);
-  const Keyspace* keyspace = nullptr;
-  if (put != nullptr && !operation.answered)
-    keyspace = watch_.map()->keyspace((*put)->request().keyspace);
-  if (rounds != nullptr && (*rounds)->has_writes())
-    keyspace = watch_.map()->keyspace((*rounds)->request().id);
-  return keyspace != nullptr && keyspace->is_read_only;
-}
-
-/// A replica that has been silent for about the request's time is to blame, even if another one has
-/// answered in its place. One that was given up long before has not been waited for.
-MemberNumber CoordinatorService::slow_replica(const TrafficStats::Request& request,
-                                              Duration took) const {
-  const Keyspace* keyspace = watch_.map()->keyspace(request.keyspace);
-  if (keyspace == nullptr) return 0;
-  for (const Slot& slot : preference_list(*watch_.map(), *keyspace, request.key.view()).slots) {
-    const Duration silence = routing_.silence_of(slot.owner, event_at_);
-    if (silence >= took / 2 && silence <= took + routing_.patience()) return slot.owner;
-  }
-  return answering_;
-}
-
-void CoordinatorService::report_load(const Report& arguments, const ClientAccess* asker,
-                                     Report* report) const {
-  report->set("waiting", admission_.waiting()).set("waiting_bytes", admission_.waiting_bytes());
-  report->set("unsent_bytes", unsent_.bytes()).set("denied", denials_.total());
-  report->set("frames_dropped", transport_.frames_dropped());
-  report->set("memory_limit_bytes", settings_.memory_bytes);
-  if (settings_.resident_bytes != nullptr)
-    report->set("resident_bytes", settings_.resident_bytes());
-  if (!watch_.map()) return;
-  traffic_.report_overload(*watch_.map(), event_at_, report);
-  if (arguments.find("traffic") != nullptr)
-    traffic_.report_details(*watch_.map(), asker, event_at_, report);
-}
-
-Report CoordinatorService::status(const Report& arguments, const ClientAccess* asker) const {
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", watch_.view().epoch());
-  report.set("operations", operations()).set("operations_bytes", operations_bytes());
-  report.set("puts", counters_.puts).set("gets", counters_.gets).set("scans", counters_.scans);
-  report.set("ok", counters_.answers_ok).set("unavailable", counters_.answers_unavailable);
-  report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
-  report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
-  report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
-  if (std::ranges::any_of(operations_,
-                          [this](const auto& each) { return writes_to_read_only(each.second); }) ||
-      (watch_.map() && transactions_.finishes_refused_work(*watch_.map())))
-    report.set("finishes_writes", true);
-  report.set("watchers", watchers_.watchers());
-  report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
-  report.set("fallback_answers", counters_.fallback_answers);
-  report_load(arguments, asker, &report);
-  transactions_.report(&report);
-  requests_.report_percentiles(&report);
-  if (arguments.find("histograms") != nullptr) {
-    requests_.report_details(&report);
-    for (const auto& [member, latencies] : routing_.all_answers()) {
-      Report peer = Report::object().set("member", member);
-      report_latencies("answer", latencies, &peer);
-      report["peers"].append(std::move(peer));
-    }
-  }
-  Report replicas = Report::array();
-  for (const auto& [member, sum] : routing_.recent_answers(environment_.clock.now())) {
-    replicas.append(Report::object()
-                        .set("member", member)
-                        .set("answers", sum.count)
-                        .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean())))
-                        .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting))));
-  }
-  report.set("replicas", std::move(replicas));
-  Report avoided = Report::array();
-  for (const auto& [member, latency] : routing_.long_avoided(environment_.clock.now()))
-    avoided.append(Report::object()
-                       .set("member", member)
-                       .set("mean_us", static_cast<uint64_t>(microseconds_of(latency))));
-  report.set("avoided", std::move(avoided));
-  Report silent = Report::array();
-  for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
-  Report stalling = Report::array();
-  for (const auto& [member, liveness] : watch_.view().liveness) {
-    const auto [stalls, losses] = routing_.stalls_of(member);
-    if (stalls == 0 || !watch_.view().is_up(member, DaemonKind::node)) continue;
-    stalling.append(
-        Report::object().set("member", member).set("stalls", stalls).set("losses", losses));
-  }
-  report.set("silent", std::move(silent)).set("stalling", std::move(stalling));
-  watch_.identity().report(environment_.clock.now(), &report);
-  report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
-  report.set("connections_dismissed", transport_.connections_dismissed());
-  return report;
 }
 
 }  // namespace kv

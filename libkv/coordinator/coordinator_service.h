@@ -31,6 +31,7 @@
 #include "libkv/coordinator/load/pause_backlog.h"
 #include "libkv/coordinator/load/request_admission.h"
 #include "libkv/coordinator/load/unsent_replies.h"
+#include "libkv/coordinator/node_links.h"
 #include "libkv/coordinator/plan/routing.h"
 #include "libkv/coordinator/put/put_group.h"
 #include "libkv/coordinator/read/get_group.h"
@@ -134,7 +135,6 @@ class CoordinatorService final : public LoopHandler {
   template <typename Request>
   void arrive(const RequestAdmission::Origin& origin, Request& request, Instant now);
   void start_waiting();
-  bool may_add_to_backlog(MemberNumber member, Instant now);
   template <typename Reply>
   bool refuses_read(PeerId client, msg::RequestId id);
   MemberNumber slow_replica(const TrafficStats::Request& request, Duration took) const;
@@ -163,8 +163,7 @@ class CoordinatorService final : public LoopHandler {
   void pause_transactions(const msg::PauseTransactions& request, Instant now, bool is_passed_on);
   void serve_transactions();
   void take(LinearizableKeys::Next next, Instant now);
-  template <typename M>
-  void begin(uint64_t number, PeerId client, std::unique_ptr<M> machine, Instant now);
+  void begin(uint64_t number, PeerId client, Machine machine, Instant now);
   Operation* find(uint64_t number);
   void end(uint64_t number, Operation& operation, bool needs_round, Instant now);
   void set_bytes(Operation& operation, size_t bytes);
@@ -174,17 +173,11 @@ class CoordinatorService final : public LoopHandler {
   void perform(uint64_t number, Operation& operation, CoordinatorActions& actions, Instant now);
   void perform(const WatchDeskActions& actions);
   void tell_not_sent(uint64_t number, const std::vector<msg::RequestId>& ids, Instant now);
-  void send(const std::vector<ToNode>& requests, Instant now,
-            std::vector<msg::RequestId>* not_sent);
   void reply(PeerId client, const ClientReply& reply);
   void send_reply(PeerId client, const ClientReply& reply);
   void tell_trace(uint64_t number, PeerId client, const ClientReply& reply, Instant now);
 
   void on_view(Instant now);
-  void ask_clocks(Instant now);
-  bool is_out_of_reach(MemberNumber member);
-  void probe(Instant now);
-  void say_hello(MemberNumber member, Instant now);
   void on_transfers(const Transfers& transfers, Instant now);
   std::vector<uint64_t> operation_numbers() const;
   void replan(uint64_t number, Instant now);
@@ -199,7 +192,7 @@ class CoordinatorService final : public LoopHandler {
   Outbox outbox_;
   MapWatch watch_;
   Routing routing_;
-  std::unordered_map<PeerId, MemberNumber> node_members_;  ///< Never iterated.
+  NodeLinks nodes_{transport_, watch_, outbox_, routing_};
   AdminDesk admin_;
   WakeQueue wakes_;
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.
@@ -219,7 +212,6 @@ class CoordinatorService final : public LoopHandler {
   CoordinatorActions group_actions_;  ///< Empty between events.
   WallTime wall_{};                   ///< Read once for each frame and tick.
   bool takes_no_more_ = false;
-  Instant clocks_due_ = Instant::max();  ///< From the first view on.
   CoordinatorCounters counters_;
   RequestStats requests_;
   DispatchCounters frames_;
@@ -233,13 +225,31 @@ class CoordinatorService final : public LoopHandler {
   Instant processor_read_at_{};
   bool was_saturated_ = false;  ///< Between the last two such readings.
   RetryBudget hedges_;
-  struct Backlog {
-    unsigned requests = 0;
-    Instant sent_at{};
-  };
-  /// The requests for each kv-node since it was given up, until it answers again.
-  std::map<MemberNumber, Backlog> backlogs_;
   DenialLog denials_{environment_.log};
 };
+
+template <typename Reply>
+void CoordinatorService::refuse(PeerId client, msg::RequestId id, Answer answer,
+                                std::string detail) {
+  ++counters_.answers_refused;
+  Reply reply;
+  reply.id = id;
+  reply.answer = answer;
+  reply.detail = std::move(detail);
+  reply.epoch = watch_.view().epoch();
+  requests_.note_outcome(reply);
+  admission_.on_reply(client, reply, event_at_);
+  outbox_.add(client, reply);
+}
+
+/// Refuses a read, and returns true, if its connection holds too many unread replies.
+template <typename Reply>
+bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
+  if (!unsent_.is_backed_up(client)) return false;
+  ++counters_.busy;
+  refuse<Reply>(client, id, Answer::busy,
+                std::string(kOverloaded) + "this connection has not read its earlier replies");
+  return true;
+}
 
 }  // namespace kv

@@ -1,6 +1,8 @@
 room_sources += files(
   'admin_desk.cc',
   'client_routes.cc',
+  'coordinator_reports.cc',
+  'coordinator_requests.cc',
   'coordinator_service.cc',
   'cp/intent_settler.cc',
   'cp/page_settler.cc',
@@ -14,6 +16,7 @@ room_sources += files(
   'load/request_admission.cc',
   'load/traffic_stats.cc',
   'load/unsent_replies.cc',
+  'node_links.cc',
   'plan/coordinator_plan.cc',
   'plan/latency_profile.cc',
   'plan/member_silence.cc',
