@@ -10,6 +10,7 @@ room_sources += files(
   'machines/purge_choice.cc',
   'machines/purger.cc',
   'machines/refills.cc',
+  'machines/register_choice.cc',
   'machines/repair_debts.cc',
   'machines/round_queue.cc',
   'machines/table_copy.cc',

@@ -502,126 +502,31 @@ bool PartitionExchange::ask_other_slots(RepairActions* actions) {
   return true;
 }
 
-/// The record that a majority holds alike. Where so many copies are lost that no round can be
-/// agreed on, who is left holds all that ever was: then it is the newest of theirs. Where a
-/// majority is lost, that is so only if an admin has declared all of it dead. Null: nothing may be
-/// copied.
-const msg::FetchedRecord* PartitionExchange::agreed_on(
-    const std::vector<const msg::FetchedRecord*>& words, size_t lost, bool none_can_agree) const {
-  const size_t majority = slots_.majority;
-  const msg::FetchedRecord* newest = nullptr;
-  for (const msg::FetchedRecord* word : words) {
-    const auto alike = std::count_if(words.begin(), words.end(), [word](const auto* other) {
-      return other->record.ballot == word->record.ballot;
-    });
-    if (static_cast<size_t>(alike) >= majority || KV_PLANTED(copy_unagreed)) return word;
-    if (newest == nullptr || newest->record.ballot < word->record.ballot) newest = word;
-  }
-
-  const bool all_told = words.size() + lost == slots_.slots;
-  const bool holds_all = lost < majority || lost == slots_.lost;
-  return none_can_agree && all_told && holds_all ? newest : nullptr;
-}
-
-/// Gives the own copy the newest record of the copies that count. Returns false if that might lack
-/// an agreed change.
-///
-/// The own copy may thereby complete a majority for a record that no round has agreed on. That is
-/// safe: it has promised nothing since the row changed, so a higher ballot has the promise of
-/// another member of that majority, and continues the record.
-bool PartitionExchange::take_newest(size_t index,
-                                    const std::vector<const msg::FetchedRecord*>& words,
-                                    size_t lost, Round round, RepairActions* actions) {
-  const msg::FetchedRecord& mine = sides_[0].fetched->records[index];
-  const bool all_told = !words.empty() && words.size() + lost == slots_.slots;
-  if (!all_told || lost >= slots_.majority || met_doubt_ || !mine.silent ||
-      mine.answer != Answer::ok || sides_[1].fetched->records[index].answer != Answer::ok)
-    return false;
-  const msg::FetchedRecord* newest = words.front();
-  for (const msg::FetchedRecord* word : words)
-    if (newest->record.ballot < word->record.ballot) newest = word;
-  if (mine.record.ballot < newest->record.ballot)
-    send_merge(sides_[0], fetching_[index], newest->record, round, actions);
-  leaves_peer_behind_ = true;
-  return true;
-}
-
-/// Counts the slots that have a whole copy, and yet take part in no round.
-size_t PartitionExchange::slots_with_silent_successor(size_t index) const {
-  const auto has_told = [&](MemberNumber member, bool silent) {
-    return std::ranges::any_of(sides_, [&](const Side& side) {
-      return side.member == member && side.fetched->records[index].silent == silent;
-    });
-  };
-  return static_cast<size_t>(std::ranges::count_if(slots_.moving, [&](const Slot& slot) {
-    return has_told(slot.owner, false) && has_told(slot.successor, true);
-  }));
-}
-
-/// Returns the newest record at any owner, whole or not; null unless all have answered.
-const msg::FetchedRecord* PartitionExchange::newest_left(size_t index) const {
-  if (slots_.owners.size() + slots_.lost < slots_.slots) return nullptr;
-  const msg::FetchedRecord* newest = nullptr;
-  for (const Side& side : sides_) {
-    const msg::FetchedRecord& told = side.fetched->records[index];
-    if (told.answer != Answer::ok) return nullptr;
-    if (newest == nullptr || newest->record.ballot < told.record.ballot) newest = &told;
-  }
-  return newest;
-}
-
 void PartitionExchange::level_register(size_t index, RepairActions* actions) {
-  const auto told_by = [index](const Side& side) -> const msg::FetchedRecord& {
-    return side.fetched->records[index];
-  };
-  // A copy that has lost something, or is being filled, is no slot's word.
-  std::vector<const msg::FetchedRecord*> words;
-  size_t lost = slots_.lost;
-  bool is_late = false;
-  Round round = ~Round{0};
+  std::vector<RegisterChoice::Replica> replicas;
   for (const Side& side : sides_) {
-    const auto& owners = slots_.owners;
-    const auto slots = static_cast<size_t>(std::count(owners.begin(), owners.end(), side.member));
-    const msg::FetchedRecord& told = told_by(side);
-    is_late = is_late || told.answer == Answer::busy;  // One answer has a bound.
-    if (told.silent) lost += slots;
-    if (slots == 0 || told.silent || told.answer != Answer::ok) continue;
-    words.insert(words.end(), slots, &told);
-    round = std::min(round, told.round);
-  }
-  // A copy that only waits for its verdict may return to rounds at any moment.
-  const bool none_can_agree =
-      !met_doubt_ && slots_.slots < slots_.majority + lost + slots_with_silent_successor(index);
-  const msg::FetchedRecord* agreed = agreed_on(words, lost, none_can_agree);
-  if (slots_.loss_is_accepted && words.size() < slots_.majority) {
-    agreed = newest_left(index);
-    if (agreed != nullptr) round = agreed->round;
-  }
-  // No round can settle a newer record at a copy that does not count. Its proposer had a majority's
-  // promises, so it continues every agreed value, and may be copied like one.
-
-  for (size_t side = 0; side < 2 && agreed != nullptr && none_can_agree; ++side) {
-    const msg::FetchedRecord& told = told_by(sides_[side]);
-    if (told.answer != Answer::ok || !(agreed->record.ballot < told.record.ballot)) continue;
-    agreed = &told;
-    round = std::min(round, told.round);
-  }
-  const Ballot& mine = told_by(sides_[0]).record.ballot;
-  const Ballot& theirs = told_by(sides_[1]).record.ballot;
-  if (is_late || agreed == nullptr || agreed->record.ballot < std::max(mine, theirs)) {
-    if (!is_late && refills_without_rounds_ && take_newest(index, words, lost, round, actions))
-      return;
-    // A round is to agree on it, and another exchange finds it.
-    if (!is_late) actions->to_agree.push_back(fetching_[index]);
-    (is_late ? failed_once_ : lacks_agreement_) = true;
+    replicas.push_back({side.member, &side.fetched->records[index]});
+    if (replicas.back().fetched->answer != Answer::busy) continue;
+    failed_once_ = true;  // The record did not fit into the answer.
     return;
   }
-  for (const size_t side : {0, 1}) {
-    const msg::FetchedRecord& told = told_by(sides_[side]);
-    if (told.answer != Answer::ok) {
+  const RegisterChoice choices(slots_, replicas, met_doubt_);
+  RegisterChoice::Choice choice = choices.for_both();
+  const bool only_refills = choice.fetched == nullptr && refills_without_rounds_;
+  if (only_refills) choice = choices.for_refill();
+  if (choice.fetched == nullptr) {
+    // A round is to agree on it, and another exchange finds it.
+    actions->to_agree.push_back(fetching_[index]);
+    lacks_agreement_ = true;
+    return;
+  }
+  leaves_peer_behind_ = leaves_peer_behind_ || only_refills;
+  for (Side& side : compared().first(only_refills ? 1 : 2)) {
+    const msg::FetchedRecord& held = side.fetched->records[index];
+    if (held.answer != Answer::ok) {
       failed_once_ = true;
-    } else if (told.record.ballot < agreed->record.ballot) {
-      send_merge(sides_[side], fetching_[index], agreed->record, round, actions);
+    } else if (held.record.ballot < choice.fetched->record.ballot) {
+      send_merge(side, fetching_[index], choice.fetched->record, choice.round, actions);
     }
   }
 }

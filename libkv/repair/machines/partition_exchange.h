@@ -45,6 +45,7 @@
 #include "libkv/model/transfers.h"
 #include "libkv/repair/machines/page_size.h"
 #include "libkv/repair/machines/partition_stream.h"
+#include "libkv/repair/machines/register_choice.h"
 #include "libkv/repair/machines/repair_actions.h"
 #include "libkv/repair/machines/table_copy.h"
 
@@ -65,16 +66,7 @@ class PartitionExchange {
     /// A listing of keys reads at most so much, so that its time does not grow with the partition.
     uint64_t walk_bytes_max = 32u << 20;
   };
-  /// `owners`: of the slots, those that are up, each as often as it has one; a majority of all
-  /// `slots` decides. `lost`: slots whose owner is dead. `fillers`: members that fill copies now,
-  /// of any partition.
-  struct Slots {
-    std::vector<MemberNumber> owners;
-    size_t slots = 0, lost = 0, fillers = 1;
-    bool loss_is_accepted = false;  ///< An admin has agreed that what is left counts.
-    size_t majority = slots / 2 + 1;
-    std::vector<Slot> moving = {};  ///< In a round, these count only with their successor.
-  };
+  using Slots = PartitionSlots;
   PartitionExchange(PartitionKey partition, MemberNumber self, MemberNumber peer, Epoch epoch,
                     Slots slots, RepairRequestIds* ids, Settings settings, Instant now);
 
@@ -206,12 +198,6 @@ class PartitionExchange {
   void merge_fetched(RepairActions* actions);
   bool ask_other_slots(RepairActions* actions);
   void level_register(size_t index, RepairActions* actions);
-  const msg::FetchedRecord* agreed_on(const std::vector<const msg::FetchedRecord*>& words,
-                                      size_t lost, bool none_can_agree) const;
-  bool take_newest(size_t index, const std::vector<const msg::FetchedRecord*>& words, size_t lost,
-                   Round round, RepairActions* actions);
-  size_t slots_with_silent_successor(size_t index) const;
-  const msg::FetchedRecord* newest_left(size_t index) const;
   msg::RequestId send_merge(Side& to, const msg::KeyName& name, const Record& record, Round round,
                             RepairActions* actions);
 
