@@ -5,6 +5,7 @@
 //                └─ no such way, or a table is to be opened ─▶ Lane::read, all of it ─▶ done
 #include "libkv/base/planted.h"
 #include "libkv/storage/engines/lsm_engine.h"
+#include "libkv/storage/engines/point_lookup.h"
 
 namespace kv {
 
