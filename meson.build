@@ -82,6 +82,8 @@ if meson.is_subproject()
   subdir_done()
 endif
 programs = []
+# The programs of a cluster without gateways, and the commands that talk to it.
+core_programs = []
 # Planted bugs are for the C++ tests alone.
 ships = not get_option('planted')
 subdir('daemons')
@@ -103,6 +105,7 @@ meson.add_install_script('scripts/finish-install', prefix / get_option('libdir')
 
 # Everything that is installed and has to be compiled.
 alias_target('programs', programs, client_library)
+alias_target('core', core_programs)
 # has_header() would remember a missing header for good.
 with_tests = get_option('tests')
 if with_tests and not (dependency('gtest', required: false).found() and

@@ -17,9 +17,9 @@ endif
 # A sanitizer's runtime is a shared library.
 is_static = get_option('b_sanitize') == 'none' and has_static_libraries
 foreach group : [
-    ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : []],
+    ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : [], [libkv_rooms['command']]],
     ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries],
-     is_static ? ['-static-libstdc++', '-static-libgcc'] : []]]
+     is_static ? ['-static-libstdc++', '-static-libgcc'] : [], [libkv_rooms['inspect'], libkv_rooms['recover']]]]
   # The files of a group include the same headers, so they are compiled as one unit, in which each main() is
   # renamed. A program's entry.cc calls its own, and the linker discards the code that only the others reach.
   is_one_unit = get_option('unity') == 'on'
@@ -31,14 +31,17 @@ foreach group : [
     mains = static_library('kv_mains_of_' + group[0],
       configure_file(input: 'mains.cc.in', output: group[0] + '.cc', configuration: {'mains': text}),
       override_options: cold_options + ['unity=off'],
-      include_directories: root, dependencies: libkv_headers, link_with: libkv, build_by_default: ships)
+      include_directories: root, dependencies: libkv_headers, link_with: group[4], build_by_default: ships)
   endif
   foreach name : group[1]
-    programs += executable(name, is_one_unit ? 'entry.cc' : name + '.cc',
+    command = executable(name, is_one_unit ? 'entry.cc' : name + '.cc',
       cpp_args: is_one_unit ? ['-DKV_MAIN=@0@_main'.format(name.underscorify())] : [],
-      link_with: is_one_unit ? mains : [], dependencies: group[2], link_args: group[3] + ['-Wl,--gc-sections'],
+      link_with: is_one_unit ? mains : group[4], dependencies: group[2], link_args: group[3] + ['-Wl,--gc-sections'],
       install: true, build_by_default: ships)
+    programs += command
+    core_programs += name in clients ? [command] : []
   endforeach
 endforeach
-programs += executable('kv-import-redis', 'kv-import-redis.cc', dependencies: libkv_dep, link_args: ['-Wl,--gc-sections'],
+programs += executable('kv-import-redis', 'kv-import-redis.cc', include_directories: root,
+  link_with: libkv_rooms['gateway/redis'], dependencies: libkv_libraries, link_args: ['-Wl,--gc-sections'],
   override_options: cold_options, install: true, build_by_default: ships)

@@ -69,13 +69,13 @@ endforeach
 libkv = [libkv_rooms['coordinator'], libkv_rooms['recover'], libkv_rooms['repair'], libkv_rooms['net'],
   libkv_rooms['inspect'], libkv_rooms['gateway/redis'], libkv_rooms['gateway/http']]
 
-# What a daemon or a test links.
+# A test links all folders. A program names its own, so that building it compiles no others.
 libkv_dep = declare_dependency(link_with: libkv, include_directories: root,
   dependencies: libkv_libraries)
 # Some systems have no static libraries. Their commands are linked dynamically, and start more slowly.
 has_static_libraries = compiler.links('int main() {}', args: ['-static', '-lxxhash', '-lsodium'],
   name: 'static xxhash and sodium')
 # What a plumbing command links. That excludes libzmq.
-libkv_plumbing_dep = declare_dependency(link_with: libkv, include_directories: root,
+libkv_plumbing_dep = declare_dependency(include_directories: root,
   dependencies: [threads, dependency('libxxhash', static: has_static_libraries),
     dependency('libsodium', static: has_static_libraries), json])

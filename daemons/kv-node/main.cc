@@ -5,6 +5,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/process_memory.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/node_memory.h"
 #include "libkv/node/node_service.h"
 #include "libkv/service/data_directory.h"

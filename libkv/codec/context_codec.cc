@@ -6,7 +6,7 @@
 
 #include "libkv/base/base64.h"
 #include "libkv/base/hash.h"
-#include "libkv/base/limits.h"
+#include "libkv/codec/message_limits.h"
 
 namespace kv {
 

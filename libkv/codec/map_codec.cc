@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "libkv/base/limits.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv {
 

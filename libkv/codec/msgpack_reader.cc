@@ -6,6 +6,7 @@
 #include <string>
 
 #include "libkv/base/byte_coding.h"
+#include "libkv/codec/message_limits.h"
 
 namespace kv {
 

@@ -10,7 +10,7 @@
 #include <msgpack/unpack.hpp>
 
 #include "libkv/base/assert.h"
-#include "libkv/base/limits.h"
+#include "libkv/codec/message_limits.h"
 
 namespace kv {
 

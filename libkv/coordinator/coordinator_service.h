@@ -23,6 +23,7 @@
 #include "libkv/base/environment.h"
 #include "libkv/base/processor_use.h"
 #include "libkv/coordinator/admin_desk.h"
+#include "libkv/coordinator/coordinator_limits.h"
 #include "libkv/coordinator/cp/register_machine.h"
 #include "libkv/coordinator/cp/register_read.h"
 #include "libkv/coordinator/denial_log.h"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/thresholds.h"
+#include "libkv/coordinator/coordinator_limits.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/ring/cluster_map.h"
 

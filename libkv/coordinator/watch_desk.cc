@@ -5,6 +5,7 @@
 #include "libkv/base/hash.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/coordinator/coordinator_limits.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/model/token.h"
 #include "libkv/ring/slot_members.h"

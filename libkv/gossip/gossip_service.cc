@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/protocol/heartbeat_limits.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_settings.h"
 

@@ -5,6 +5,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

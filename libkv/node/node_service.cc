@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/meta/lane_commit.h"
 #include "libkv/model/latency_report.h"

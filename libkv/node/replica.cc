@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

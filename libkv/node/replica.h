@@ -27,8 +27,10 @@
 #include <variant>
 #include <vector>
 
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/node/core/replica_core.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/maintenance/copy_source.h"
 #include "libkv/node/maintenance/copy_target.h"
 #include "libkv/node/maintenance/damage.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/protocol/heartbeat_limits.h"
 
 namespace kv {
 

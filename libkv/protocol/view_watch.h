@@ -15,9 +15,9 @@
 
 #include <map>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/time.h"
 #include "libkv/protocol/gossip_actions.h"
+#include "libkv/protocol/heartbeat_limits.h"
 #include "libkv/ring/view.h"
 
 namespace kv {

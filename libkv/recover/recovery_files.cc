@@ -2,9 +2,9 @@
 
 #include "libkv/base/base64.h"
 #include "libkv/base/hash.h"
-#include "libkv/base/limits.h"
 #include "libkv/base/utf8.h"
 #include "libkv/codec/map_codec.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv {
 

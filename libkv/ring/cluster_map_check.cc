@@ -4,6 +4,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/ring/cluster_map.h"
+#include "libkv/ring/map_limits.h"
 #include "libkv/ring/raise_copies.h"
 
 namespace kv {

@@ -9,6 +9,7 @@
 #include "libkv/base/utf8.h"
 #include "libkv/model/ttl.h"
 #include "libkv/ring/lower_copies.h"
+#include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/shortage.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
 
 namespace kv {

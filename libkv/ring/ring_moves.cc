@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "libkv/base/contains.h"
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/shortage.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/ring/map_change.h"
+#include "libkv/ring/map_limits.h"
 #include "libkv/ring/member_checks.h"
 #include "libkv/ring/raise_copies.h"
 

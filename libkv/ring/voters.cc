@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "libkv/base/contains.h"
-#include "libkv/base/limits.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv {
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "libkv/base/thresholds.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/service/peers.h"
 #include "libkv/transport/transport.h"
 #include "libkv/wire/frame_codec.h"

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "libkv/base/compression.h"
-#include "libkv/base/limits.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/codec/message_limits.h"
 
 namespace kv {
 

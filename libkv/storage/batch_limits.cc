@@ -1,6 +1,6 @@
 #include "libkv/storage/batch_limits.h"
 
-#include "libkv/base/limits.h"
+#include "libkv/storage/engine_limits.h"
 
 namespace kv {
 

@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "libkv/base/compression.h"
-#include "libkv/base/limits.h"
 #include "libkv/base/time.h"
+#include "libkv/storage/engine_limits.h"
 
 namespace kv {
 

@@ -1,6 +1,7 @@
 #include "libkv/wire/frame_codec.h"
 
 #include "libkv/base/assert.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/wire/field_codec.h"
 
 namespace kv {

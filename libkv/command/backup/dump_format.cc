@@ -7,7 +7,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/hash.h"
-#include "libkv/base/limits.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/ring/map_limits.h"
+
 namespace kv {
 namespace {
 

@@ -22,11 +22,11 @@
 
 #include <map>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
 #include "libkv/base/time.h"
 #include "libkv/gossip/machines/member_table.h"
 #include "libkv/protocol/gossip_actions.h"
+#include "libkv/protocol/heartbeat_limits.h"
 
 namespace kv {
 

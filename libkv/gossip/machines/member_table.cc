@@ -5,8 +5,8 @@
 #include <tuple>
 #include <utility>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/protocol/heartbeat_limits.h"
 
 namespace kv {
 namespace {

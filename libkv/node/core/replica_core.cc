@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/token.h"

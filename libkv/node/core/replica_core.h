@@ -19,6 +19,7 @@
 #include "libkv/node/core/promises.h"
 #include "libkv/node/core/put_memory.h"
 #include "libkv/node/core/replica_answers.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/partitions/partition_states.h"
 #include "libkv/node/store/change_ring.h"
 #include "libkv/node/store/replica_store.h"

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "libkv/base/byte_coding.h"
-#include "libkv/base/limits.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

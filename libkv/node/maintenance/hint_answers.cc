@@ -7,6 +7,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
 

@@ -4,6 +4,7 @@
 
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/store/range_walk.h"
 
 namespace kv {

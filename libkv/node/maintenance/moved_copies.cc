@@ -8,6 +8,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

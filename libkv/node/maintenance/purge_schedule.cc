@@ -4,6 +4,7 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

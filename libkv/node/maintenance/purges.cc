@@ -11,6 +11,7 @@
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/register.h"
 #include "libkv/model/value_strip.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/maintenance/intent_search.h"
 #include "libkv/node/maintenance/key_listing.h"
 #include "libkv/protocol/messages/answer_to.h"

@@ -5,6 +5,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/model/short_nodes.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/maintenance/key_listing.h"
 #include "libkv/protocol/messages/answer_to.h"
 

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/store/range_walk.h"
 
 namespace kv {

@@ -5,6 +5,7 @@
 
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {

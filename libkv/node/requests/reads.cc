@@ -7,6 +7,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/protocol/messages/answer_to.h"
 #include "libkv/protocol/messages/client_messages.h"
 

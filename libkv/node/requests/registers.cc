@@ -8,6 +8,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 

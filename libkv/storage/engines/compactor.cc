@@ -5,6 +5,8 @@
 
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/levels/drop_plans.h"
 
 namespace kv {

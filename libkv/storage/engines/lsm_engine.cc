@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/process_memory.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/storage/background_limits.h"
 #include "libkv/storage/batch_limits.h"
 #include "libkv/storage/engines/failed_iterator.h"
 #include "libkv/storage/engines/view_iterator.h"

@@ -1,9 +1,10 @@
 // The engine on disk: who may write when (write_pace.h), and where writers meet the wall.
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/engines/lsm_engine.h"
 
 namespace kv {

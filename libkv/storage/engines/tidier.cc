@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 
 namespace kv {
 

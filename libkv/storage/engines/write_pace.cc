@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/background_limits.h"
 
 namespace kv {
 

@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "libkv/base/assert.h"
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/entry.h"
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/range_drops.h"

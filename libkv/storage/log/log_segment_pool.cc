@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/storage/background_limits.h"
 #include "libkv/storage/file_names.h"
 
 namespace kv {

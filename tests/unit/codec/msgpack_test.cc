@@ -8,6 +8,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "libkv/base/random.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/codec/msgpack_reader.h"
 #include "libkv/codec/msgpack_writer.h"
 

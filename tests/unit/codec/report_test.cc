@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "libkv/base/random.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/codec/report_codec.h"
 
 namespace kv {

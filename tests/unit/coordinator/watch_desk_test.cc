@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/coordinator/coordinator_limits.h"
 #include "tests/unit/ring/moving_maps.h"
 
 namespace kv {

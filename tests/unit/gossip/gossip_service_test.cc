@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/protocol/heartbeat_limits.h"
 #include "libkv/ring/map_change.h"
 #include "tests/sim/sim_environment.h"
 #include "tests/sim/sim_network.h"

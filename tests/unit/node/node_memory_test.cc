@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/node/formats/node_limits.h"
 
 namespace kv {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
+#include "libkv/protocol/heartbeat_limits.h"
 #include "tests/kit/gossip_maps.h"
 
 namespace kv {

@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
 #include "libkv/base/stderr_log.h"
+#include "libkv/codec/message_limits.h"
 #include "libkv/service/dispatch.h"
 #include "tests/kit/kept_frames.h"
 

@@ -7,6 +7,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/connection/server_info.h"
 #include "libkv/gateway/redis/scripts/script_commands.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv::redis {
 

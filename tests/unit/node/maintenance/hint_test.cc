@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "libkv/node/formats/node_limits.h"
 #include "tests/unit/node/replica_fixture.h"
 
 namespace kv::test {

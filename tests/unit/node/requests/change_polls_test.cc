@@ -1,4 +1,5 @@
 // A kv-node tells watchers which keys have changed.
+#include "libkv/node/formats/node_limits.h"
 #include "tests/unit/node/replica_fixture.h"
 
 namespace kv::test {

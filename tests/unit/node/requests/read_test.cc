@@ -5,6 +5,7 @@
 
 #include "libkv/base/thresholds.h"
 #include "libkv/model/value_outline.h"
+#include "libkv/node/formats/node_limits.h"
 #include "tests/unit/node/replica_fixture.h"
 
 namespace kv::test {

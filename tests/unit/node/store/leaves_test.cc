@@ -7,6 +7,7 @@
 
 #include "libkv/base/random.h"
 #include "libkv/model/short_nodes.h"
+#include "libkv/node/formats/node_limits.h"
 #include "libkv/node/formats/number_row.h"
 #include "tests/unit/node/replica_fixture.h"
 

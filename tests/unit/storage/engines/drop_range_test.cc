@@ -2,7 +2,8 @@
 // refused.
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/log/log_segment.h"
 #include "tests/unit/storage/engines/written_world.h"
 

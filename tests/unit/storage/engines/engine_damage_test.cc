@@ -2,8 +2,9 @@
 // else; and writes go on, however many there are.
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/levels/manifest.h"
 #include "libkv/storage/levels/version.h"

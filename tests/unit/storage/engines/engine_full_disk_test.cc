@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/assert.h"
+#include "libkv/storage/background_limits.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 

@@ -1,8 +1,8 @@
 // Opening, closing, refusing, and what is left on the disk.
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/levels/manifest.h"
 #include "libkv/storage/levels/version.h"
 #include "tests/kit/engine_history.h"

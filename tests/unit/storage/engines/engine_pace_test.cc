@@ -2,7 +2,8 @@
 // what the clock brings needs no write: syncs of an interval, another try where there was no room.
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "tests/kit/engine_history.h"
 #include "tests/kit/storage_world.h"
 

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
+#include "libkv/storage/background_limits.h"
 
 namespace kv {
 namespace {

@@ -3,8 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/random.h"
+#include "libkv/storage/background_limits.h"
+#include "libkv/storage/engine_limits.h"
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/log/log_recovery.h"
 #include "tests/sim/sim_environment.h"
