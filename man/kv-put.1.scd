@@ -171,7 +171,8 @@ ignored. UTF-16 with a byte-order mark is converted. The apostrophe that *kv-sca
 With two columns, one is the key and the other the value. With more, you need *--value-column* or *--header*. With *--header*
 alone, the value is a JSON object that has the other columns as strings. The key column needs no name. If a column's name is a
 number, the name wins over the position. If, say, column 4 has no name or repeats the name _size_, it is stored as _column\_4_ or
-_size\_4_, with a warning. Unnamed columns at the end are stored only in the rows that fill them.
+_size\_4_, with a warning. Unnamed columns at the end are stored only in the rows that fill them, and only if a row in the first
+64 KiB does. Otherwise, and if the value is a single column, such a row is refused.
 
 A repeated key often means that *--key-column* is wrong, so *kv-put* warns of repeats among about the last million keys.
 

@@ -60,10 +60,17 @@ locate_program() {
   _path=$(type -P "$2") && printf -v "$1" '%s' "$_path"
 }
 
-# require_program VARIABLE NAME: sets the variable to the program's path, or exits.
+# require_program VARIABLE NAME: sets the variable to the program's path, or exits. The quickstart builds neither
+# the gateways nor the offline tools, so a checkout builds each of them when it is first needed.
 require_program() {
   locate_program "$1" "$2" && return
   is_checkout || die "$2 is not installed: put its directory in PATH or in KV_BIN"
+  if [[ -z ${KV_BIN-} && -x $project/build/bin/kv-get ]]; then
+    local _target=bin/$2
+    [[ ! -d $project/daemons/$2 ]] || _target=daemons/$2
+    say "building $2, which takes about a minute"
+    "$library/build" "$_target" >&2 </dev/null && locate_program "$1" "$2" && return
+  fi
   die "$2 is not built: run scripts/build, or name its directory in KV_BIN"
 }
 

@@ -61,11 +61,12 @@ create_databases() {
 }
 
 start_gateways() {
-  local kind units=()
+  local kind program units=()
   local -x KV_ENDPOINT
   list_coordinators KV_ENDPOINT
   for kind in "${gateway_kinds[@]}"; do
     [[ -e $cluster/gateway-$kind/port ]] || continue
+    require_program program "kv-$kind"
     add_gateway_client "$kind" || return 1
     write_gateway "$kind"
     [[ $kind != redis ]] || create_databases || return 1

@@ -1,7 +1,6 @@
 // The baseline for kv-bench: the same work on a Redis server, over loopback TCP. A put is
 // SET and WAIT 1 in one write, acknowledged when both are answered; a get is GET. One thread. The
-// clients of a connection send their commands in one write, with one WAIT for all. A lone client
-// polls before it sleeps, as kv's does.
+// clients of a connection send their commands in one write, with one WAIT for all.
 //
 // usage: redis_bench PORT put|get CLIENTS SECONDS RECORDS VALUE_BYTES CONNECTIONS
 // Prints one JSON object: ops_per_second, p50_us, p99_us, max_us.

@@ -93,8 +93,8 @@ decoded_fields_exist() {
   while read -r field; do
     case $field in
       *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key | *.connection_limit) source=service/identity.cc ;;
-      coordinator.stalling.* | coordinator.avoided.*) source=coordinator/coordinator_service.cc ;;
-      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster*) source=gossip/gossip_service.cc ;;
+      coordinator.stalling.* | coordinator.avoided.*) source=coordinator/coordinator_reports.cc ;;
+      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster*) source=gossip/gossip_reports.cc ;;
       node.copies_refilling.* | node.size_limits.*) source=node/node_service.cc ;;
       repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;
