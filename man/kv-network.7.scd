@@ -111,7 +111,8 @@ Meanwhile:
 
 - A client with routing uses other coordinators. It treats at most half of them in this way.
 - If the stalls have lasted for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.
-  Writes still go to every replica, and no fallback counts earlier than usual.
+  Writes still go to every replica, and no fallback counts earlier than usual. A key's puts move to another replica, or
+  those of a contended cp key to another coordinator, only when none of them would overtake an earlier one.
 - From a coordinator's third stall on, *kv-status*(1) names the member, unless several are silent without TCP timeouts.
 
 With keys, a client connects to the first of several listed endpoints, and to learned ones, only if a packet of 1,500 bytes reaches them.
@@ -172,8 +173,8 @@ rules close.
 - Each put, and each get of a cp key, also goes to a replica behind a slow link, even if faster ones suffice. If clients are
   faster than that link, up to 64 MiB queue up for it. A request that then needs this replica waits for the whole queue.
 - *kv-dump*(1) reads every replica, including those behind a slow link.
-- Changes of one cp key that come through several coordinators at once are handed to one of them. That has one second, whatever
-  the link.
+- Changes of one cp key that come through several coordinators at once are handed to one of them. A get waits for that one for a
+  second, whatever the link. A change waits while it is live, until two seconds after its own timeout.
 - A client with a key can delay others by frames with tens of thousands of requests.
 - If two clients set the same ZeroMQ routing id, libzmq never reads the second one, and keeps what it has sent until the daemon is
   restarted.

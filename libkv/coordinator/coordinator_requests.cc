@@ -187,7 +187,24 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
   // is, a replica that has forgotten the earlier try would be sure that there was none.
   if (request.in_doubt && request.clock != clock_)
     request.begun_ago += std::clamp(request.timeout, Duration::zero(), limits::request_timeout_max);
+  if (!pinned_keys_.empty() && begin_at_pinned_minter(client, request, keyspace, now)) return;
   begin_keyed(put_groups_, settings_.put, client, std::move(request), keyspace, now);
+}
+
+/// Returns false, and leaves the request as it is, unless it must follow an earlier put's mint.
+bool CoordinatorService::begin_at_pinned_minter(PeerId client, msg::ClientPut& request,
+                                                const Keyspace& keyspace, Instant now) {
+  const auto pinned = pinned_keys_.find({keyspace.name, std::string(request.key.view())});
+  const MemberNumber minter = pinned != pinned_keys_.end() ? awaited_minter(pinned->second) : 0;
+  if (minter == 0) return false;
+  Plan plan = plan_for(watch_.map(), keyspace, request.key.view(), routing_, now);
+  plan.minter = minter;
+  const uint64_t number = pinned->second = next_operation_++;
+  begin(number, client,
+        std::make_unique<PutMachine>(settings_.put, std::move(request), std::move(plan),
+                                     number << kRequestIdBits),
+        now);
+  return true;
 }
 
 void CoordinatorService::start(PeerId client, msg::ClientGet& request, const Keyspace& keyspace,

@@ -634,6 +634,25 @@ void CoordinatorService::hedge_late_gets(Instant now) {
     if (!get_groups_.postpone(number, moment(now), hedges_)) hand_over(get_groups_, number);
 }
 
+/// A put at another replica could overtake one whose mint is in flight, and then lose to it. So
+/// such keys keep their minting replica until they have no mint in flight.
+void CoordinatorService::pin_minters() {
+  for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
+  for (const uint64_t number : operation_numbers()) {
+    if (awaited_minter(number) == 0) continue;
+    const auto& put = std::get<std::unique_ptr<PutMachine>>(find(number)->machine)->request();
+    pinned_keys_[{put.keyspace, std::string(put.key.view())}] = number;
+  }
+}
+
+/// Returns 0 unless the operation is an ap put whose mint is in flight.
+MemberNumber CoordinatorService::awaited_minter(uint64_t number) {
+  const Operation* const operation = find(number);
+  if (operation == nullptr) return 0;
+  const auto* put = std::get_if<std::unique_ptr<PutMachine>>(&operation->machine);
+  return put != nullptr ? (*put)->awaited_minter() : 0;
+}
+
 void CoordinatorService::on_tick(Instant now) {
   begin_event(now);
   answering_ = 0;
@@ -650,7 +669,10 @@ void CoordinatorService::on_tick(Instant now) {
   perform(ended);
   if (now >= nodes_.clocks_due()) nodes_.ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
+  const uint64_t link_changes = routing_.link_changes();
   nodes_.probe(now);
+  if (routing_.link_changes() != link_changes) pin_minters();
+  std::erase_if(pinned_keys_, [this](const auto& key) { return awaited_minter(key.second) == 0; });
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
   hedge_late_gets(now);
   const auto wake_of = [this](uint64_t number) {

@@ -14,6 +14,7 @@
 
 #include <array>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -140,6 +141,10 @@ class CoordinatorService final : public LoopHandler {
   bool refuses_read(PeerId client, msg::RequestId id);
   MemberNumber slow_replica(const TrafficStats::Request& request, Duration took) const;
   void hedge_late_gets(Instant now);
+  void pin_minters();
+  MemberNumber awaited_minter(uint64_t number);
+  bool begin_at_pinned_minter(PeerId client, msg::ClientPut& request, const Keyspace& keyspace,
+                              Instant now);
   template <typename Group>
   void begin_keyed(GroupDesk<Group>& desk, const typename Group::Settings& settings, PeerId client,
                    typename Group::Request&& request, const Keyspace& keyspace, Instant now);
@@ -206,6 +211,9 @@ class CoordinatorService final : public LoopHandler {
   LinearizableKeys cp_;
   CoordinatorActions spare_;  ///< Keeps the room of its lists for the next event.
   std::set<uint64_t> replanning_;
+  /// The keys that have had a mint in flight ever since a link became bad or good, each with the
+  /// number of its latest put.
+  std::map<std::pair<std::string, std::string>, uint64_t> pinned_keys_;
   uint64_t next_operation_;
   GroupDesk<PutGroup> put_groups_{settings_.put, routing_, next_operation_};
   GroupDesk<GetGroup> get_groups_{settings_.get, routing_, next_operation_};

@@ -163,9 +163,13 @@ void LinearizableKeys::take_blocked(RegisterMachine& machine, const Moment& at) 
 LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequest request,
                                                      const Keyspace& keyspace, Instant now) {
   const std::string name = RegisterDesk::name_of(keyspace.id, request.key.view());
-  if (!request.handed_on && handover_.is_contended(name, now)) {
+  const uint64_t number = registers_.running(name);
+  // If the key's earlier requests are in rounds here, this one must not overtake them elsewhere.
+  // All are handed on together if those rounds are outbid.
+  const bool follows_rounds = number != 0 && !handover_.has_requests(name);
+  if (!request.handed_on && !follows_rounds && handover_.is_contended(name, now)) {
     const auto leader = handover_.leader_of(keyspace, request.key.view(), now);
-    if (handover_.must_hold(name, leader, now)) {
+    if (handover_.must_hold(name, leader)) {
       request.keyspace_id = keyspace.id;
       handover_.hold(name, client, std::move(request));
       return Replies();
@@ -176,7 +180,6 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
     }
   }
   ++in_rounds_;
-  const uint64_t number = registers_.running(name);
   RegisterMachine::Asked asked{static_cast<uint64_t>(client), std::move(request)};
   if (number == 0) {
     std::vector<RegisterMachine::Asked> first;

@@ -17,12 +17,16 @@ constexpr const char* kLeaderIsSilent =
 
 }  // namespace
 
-bool RegisterHandover::is_live(MemberNumber member, Instant now) const {
+bool RegisterHandover::is_connected(MemberNumber member) const {
   // One that has just died is still up by the view, but its connections have broken.
   const View& view = watch_.view();
   return view.is_up(member, DaemonKind::node) && view.is_up(member, DaemonKind::coordinator) &&
          !transport_.is_away(watch_.node(member).peer) &&
-         !transport_.is_away(watch_.coordinator(member).peer) && routing_.candidate(member, now).up;
+         !transport_.is_away(watch_.coordinator(member).peer);
+}
+
+bool RegisterHandover::is_live(MemberNumber member, Instant now) const {
+  return is_connected(member) && routing_.candidate(member, now).up;
 }
 
 // Giving a change up makes its outcome unknown for good, because only the leader knows its rounds.
@@ -49,7 +53,7 @@ void RegisterHandover::begin(const std::string& name, Instant now) {
 
 bool RegisterHandover::is_contended(const std::string& name, Instant now) const {
   const auto found = contended_.find(name);
-  return (found != contended_.end() && now < found->second) || handed_keys_.contains(name);
+  return (found != contended_.end() && now < found->second) || has_requests(name);
 }
 
 void RegisterHandover::hand_on(const std::string& name, PeerId client,
@@ -74,12 +78,13 @@ void RegisterHandover::hand_on(const std::string& name, PeerId client,
              message_of(request, id, now));
 }
 
-bool RegisterHandover::must_hold(const std::string& name, std::optional<MemberNumber> leader,
-                                 Instant now) const {
+// A leader that is merely silent may still apply and acknowledge what it was given.
+bool RegisterHandover::must_hold(const std::string& name,
+                                 std::optional<MemberNumber> leader) const {
   const auto found = handed_keys_.find(name);
   if (found == handed_keys_.end()) return false;
   const HandedKey& key = found->second;
-  return !key.held.empty() || (leader != key.leader && is_live(key.leader, now));
+  return !key.held.empty() || (leader != key.leader && is_connected(key.leader));
 }
 
 void RegisterHandover::hold(const std::string& name, PeerId client, RegisterRequest request) {

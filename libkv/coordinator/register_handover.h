@@ -34,11 +34,13 @@ class RegisterHandover {
   /// The key's requests are handed on for a moment, and while any of them is unanswered.
   void begin(const std::string& name, Instant now);
   bool is_contended(const std::string& name, Instant now) const;
+  /// Returns true while a request for the key is at another coordinator, or held.
+  bool has_requests(const std::string& name) const { return handed_keys_.contains(name); }
   void hand_on(const std::string& name, PeerId client, const RegisterRequest& request,
                MemberNumber to, Instant now);
 
   /// Returns true if a request that went to `leader` now could overtake an earlier one for the key.
-  bool must_hold(const std::string& name, std::optional<MemberNumber> leader, Instant now) const;
+  bool must_hold(const std::string& name, std::optional<MemberNumber> leader) const;
   /// Keeps the request until the earlier ones have ended. REQUIRES: must_hold().
   void hold(const std::string& name, PeerId client, RegisterRequest request);
   using Held = std::vector<std::pair<PeerId, RegisterRequest>>;
@@ -73,6 +75,7 @@ class RegisterHandover {
   };
   void end_request(HandedKeys::iterator key);
   void refuse_late_held(Instant now, std::vector<Told>* late);
+  bool is_connected(MemberNumber member) const;
   bool is_live(MemberNumber member, Instant now) const;
   bool may_wait_longer(const Waiting& waiting, Instant now) const;
 

@@ -23,7 +23,11 @@ class KeptFrames final : public Transport {
   }
   size_t unsent_bytes(PeerId) const override { return 0; }
   bool is_away(PeerId peer) const override { return all_away || peer == away; }
-  std::optional<PeerId> away;
+  LinkState measure(PeerId peer, Instant) override {
+    if (!lossy) return {};
+    return {.round_trip = 1ms, .timeouts = peer == lossy ? 1U : 0U};
+  }
+  std::optional<PeerId> away, lossy;
   bool all_away = false;
   std::vector<std::pair<PeerId, Frame>> frames;
 

@@ -19,6 +19,8 @@ struct Plan {
   /// Every slot's owner and successor, then the fallbacks, each once.
   InlineVector<Candidate, 4> candidates;
   Duration patience = limits::patience_default;  ///< With a silent member (patience.h).
+  /// If it is not 0, an earlier put of the key awaits its mint there. A put must not overtake that.
+  MemberNumber minter = 0;
 
   Epoch epoch() const { return list.epoch; }
   /// REQUIRES: the member is a slot's or a fallback.

@@ -46,6 +46,8 @@ MintSites mint_sites(const Plan& plan, bool hints_count) {
     }
   };
   const auto is_prompt = [](const Candidate& c) { return c.live && !c.backed_off; };
+  if (plan.minter != 0)
+    add_slots([&](const Candidate& c) { return c.live && c.member == plan.minter; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && c.near && !c.cold; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && c.near; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && !c.cold; });

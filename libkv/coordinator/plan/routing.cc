@@ -189,7 +189,9 @@ std::vector<MemberNumber> Routing::take_due_trials(Instant now) {
   has_trials_ = false;
   for (auto& [member, opinion] : opinions_) {
     if (!opinion.up || member == own_member_) continue;
+    const bool was_bad = opinion.has_bad_link;
     look_for_stall(member, opinion, now);
+    if (opinion.has_bad_link != was_bad) ++link_changes_;
     has_trials_ = has_trials_ || opinion.probation.is_active();
     const bool is_link_free = !opinion.was_losing && silence_.of(member, now) < settings_.patience;
     if (is_link_free && opinion.probation.take_due_trial(now)) due.push_back(member);

@@ -132,6 +132,8 @@ class Routing {
   /// Returns zeros unless the member is on probation.
   Stalls stalls_of(MemberNumber member) const;
   bool has_bad_link(MemberNumber member) const;
+  /// Counts how often a link has become bad or good. Each time, keys change their minting replica.
+  uint64_t link_changes() const { return link_changes_; }
 
   /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
   std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
@@ -208,6 +210,7 @@ class Routing {
   uint32_t own_dc_ = 0;
   Instant next_stall_look_{};
   bool has_trials_ = false;
+  uint64_t link_changes_ = 0;
 };
 
 /// Members with a lower rank are read first: live, backed off, stopping, and not up. Within each,

@@ -65,7 +65,7 @@ void PutMachine::begin_plan(const Step& step) {
   strict_ = request_.strict || plan_.keyspace->strict;
   hints_count_ = counts_hints(*plan_.keyspace, request_.w, request_.strict);
   sites_ = mint_sites(plan_, hints_count_);
-  if (is_large(request_)) put_nearest_first(plan_, &sites_);
+  if (is_large(request_) && plan_.minter == 0) put_nearest_first(plan_, &sites_);
   const auto rule = quorum_for(plan_, request_.w, 'W');
   if (!rule) return fail(Answer::invalid, rule.error().what, step);
   rule_ = *rule;

@@ -93,6 +93,11 @@ class PutMachine {
   void abandon(Answer answer, const std::string& why, const Moment& at,
                CoordinatorActions* actions);
   const msg::ClientPut& request() const { return request_; }
+  /// Returns the member at which its mint is in flight, or 0.
+  MemberNumber awaited_minter() const {
+    const bool is_awaited = !attempts_.empty() && attempts_.back().state == AttemptState::waiting;
+    return is_awaited ? attempts_.back().site.member : 0;
+  }
 
  private:
   enum class AttemptState { waiting, silent, made, refused };

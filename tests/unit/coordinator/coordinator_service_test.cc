@@ -20,7 +20,8 @@ class CoordinatorServiceTest : public ::testing::Test {
  protected:
   void start(const CoordinatorSettings& settings) {
     for (MemberInfo& member : ring.map.members) {
-      for (const DaemonKind daemon : {DaemonKind::node, DaemonKind::gossip}) {
+      for (const DaemonKind daemon :
+           {DaemonKind::node, DaemonKind::gossip, DaemonKind::coordinator}) {
         member.endpoints[static_cast<int>(daemon)] =
             "sim://" + std::string(to_string(daemon)) + std::to_string(member.number);
       }
@@ -58,6 +59,7 @@ class CoordinatorServiceTest : public ::testing::Test {
   void end_turn() {
     service->end_of_turn(scheduler.now());
     for (auto& [to, frame] : std::exchange(transport.frames, {})) {
+      receiver = to;
       ASSERT_TRUE(FrameParser(frame).for_each(*this));
     }
   }
@@ -84,7 +86,12 @@ class CoordinatorServiceTest : public ::testing::Test {
   }
 
  public:
-  void on(msg::Mint&& mint) { mints.push_back(mint.id); }
+  void on(msg::Mint&& mint) {
+    mints.push_back(mint.id);
+    minter = receiver;
+  }
+  void on(msg::RegisterStep&& step) { steps.push_back(step.id); }
+  void on(msg::ClientPut&& put) { handed_on.push_back(put.id); }
   void on(msg::Merge&& merge) { merges.push_back(merge.id); }
   void on(msg::Hello&&) { ++hellos; }
   void on(msg::FindPut&&) { ++searches; }
@@ -106,7 +113,8 @@ class CoordinatorServiceTest : public ::testing::Test {
   bool nodes_tell_time = true;
   msg::TimeSource time_source = msg::TimeSource::host;
   size_t hellos = 0, searches = 0;
-  std::vector<msg::RequestId> mints, merges, reads, asked;
+  std::vector<msg::RequestId> mints, merges, reads, asked, steps, handed_on;
+  PeerId receiver = PeerId::none, minter = PeerId::none;  ///< Of the latest frame and mint.
   std::vector<msg::Told> answers;
   std::map<msg::RequestId, msg::PutDone> puts;
   std::map<msg::RequestId, msg::GetDone> gets;
@@ -258,6 +266,57 @@ TEST_F(CoordinatorServiceTest, AGroupsPutsGoOnAloneWhenTheirMintsAreLate) {
   EXPECT_EQ(searches, 0u);
   tick_after(100ms);
   EXPECT_EQ(searches, 6u) << "each asks all three";
+}
+
+TEST_F(CoordinatorServiceTest, AKeyLeavesABadLinkOnlyWhenNoMintOfItIsInFlight) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  self = 3;
+  start({});
+  const PeerId first_replica = transport.connect("sim://kv-node1");
+  transport.lossy = first_replica;
+  const auto tick = [this] {
+    scheduler.run_until(scheduler.now() + 10ms);
+    tick_after({});
+    for (const MemberInfo& member : ring.map.members)
+      give(kNode, msg::HelloDone{1, 0, "", member.number, 41, {7, 1s}});
+  };
+  // The link becomes bad after two seconds. The key has a mint in flight all the time.
+  for (msg::RequestId id = 1; id <= 300; ++id) {
+    const std::vector<msg::RequestId> earlier = std::exchange(mints, {});
+    put(id, 1);
+    ASSERT_EQ(minter, first_replica) << id;
+    const std::vector<msg::RequestId> latest = std::exchange(mints, earlier);
+    refuse_all();
+    mints = latest;
+    tick();
+  }
+  refuse_all();
+  put(301, 1);
+  EXPECT_EQ(minter, transport.connect("sim://kv-node2"));
+}
+
+TEST_F(CoordinatorServiceTest, ACpPutIsNotHandedOnWhileAnEarlierOneHasItsRoundsHere) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  ring.map.keyspaces[0].kind = KeyspaceKind::cp;
+  self = 2;
+  start({});
+  put(1, 1);
+  for (const msg::RequestId id : std::exchange(steps, {})) {
+    msg::RegisterTold outbid;
+    outbid.id = id;
+    outbid.answer = Answer::conflict;
+    give(kNode, outbid);
+  }
+  ASSERT_EQ(handed_on.size(), 1U);
+  msg::PutDone done;
+  done.id = handed_on[0];
+  give(kNode, done);
+  transport.away = transport.connect("sim://kv-coordinator1");
+  put(2, 1);
+  ASSERT_FALSE(steps.empty());
+  transport.away.reset();
+  put(3, 1);
+  EXPECT_EQ(handed_on.size(), 1U);
 }
 
 TEST_F(CoordinatorServiceTest, AStopAnswersTheRequestsOfGroups) {

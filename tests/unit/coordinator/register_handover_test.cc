@@ -73,16 +73,16 @@ TEST_F(RegisterHandoverTest, AKeyStaysContendedUntilItsLastRequestHasEnded) {
 }
 
 TEST_F(RegisterHandoverTest, AKeyChangesItsLeaderOnlyAfterItsRequestsHaveEnded) {
-  EXPECT_FALSE(handover_.must_hold("key", 2, now_));
-  EXPECT_FALSE(handover_.must_hold("other", 3, now_));
-  EXPECT_TRUE(handover_.must_hold("key", std::nullopt, now_));
-  ASSERT_TRUE(handover_.must_hold("key", 3, now_));
+  EXPECT_FALSE(handover_.must_hold("key", 2));
+  EXPECT_FALSE(handover_.must_hold("other", 3));
+  EXPECT_TRUE(handover_.must_hold("key", std::nullopt));
+  ASSERT_TRUE(handover_.must_hold("key", 3));
   handover_.hold("key", PeerId{10}, RegisterRequest(msg::ClientPut(), now_));
   EXPECT_TRUE(handover_.take_released().empty());
   msg::PutDone done;
   done.id = 100;
   handover_.on_reply(done);
-  ASSERT_TRUE(handover_.must_hold("key", 2, now_)) << "it would overtake the held request";
+  ASSERT_TRUE(handover_.must_hold("key", 2)) << "it would overtake the held request";
   handover_.hold("key", PeerId{11}, RegisterRequest(msg::ClientPut(), now_));
   EXPECT_LE(handover_.next_wake(), now_);
   EXPECT_EQ(handover_.open(), 2U);
@@ -104,7 +104,13 @@ TEST_F(RegisterHandoverTest, AHeldRequestIsRefusedInTime) {
 
 TEST_F(RegisterHandoverTest, NoRequestIsHeldForALeaderThatIsDown) {
   tell_liveness_of_leader(Liveness::down);
-  EXPECT_FALSE(handover_.must_hold("key", 3, now_));
+  EXPECT_FALSE(handover_.must_hold("key", 3));
+}
+
+TEST_F(RegisterHandoverTest, RequestsAreHeldForALeaderThatIsOnlySilent) {
+  routing_.silence().asked(2, now_ - 2s);
+  ASSERT_FALSE(routing_.candidate(2, now_).up);
+  EXPECT_TRUE(handover_.must_hold("key", 3));
 }
 
 TEST_F(RegisterHandoverTest, AChangeWaitsForTwoPausesBeyondItsTime) {
