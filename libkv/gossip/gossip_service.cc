@@ -146,6 +146,8 @@ struct GossipService::Receiver {
   }
   void on(msg::Watch&& watch) {
     service.board_.on_watch(watch, asker(), service.news(now), now, actions);
+    // The heartbeat that reports an upgraded daemon as up must also have its new capabilities.
+    service.detector_.announce(service.board_.capabilities());
     service.detector_.on_daemons_up(service.state_bits(), now, actions);
     done();
   }

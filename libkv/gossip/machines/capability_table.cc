@@ -67,7 +67,8 @@ std::optional<CapabilityTable::Objection> CapabilityTable::objection(const Clust
           is_known ? name + " runs an older version, which would misread " + required.change +
                          ": upgrade and start all its daemons, or remove it with kv-member"
                    : name + " has not reported its version, and an older one would misread " +
-                         required.change + ": start it, or remove it with kv-member"};
+                         required.change + ": start it, or remove it with kv-member",
+          is_known ? required.change : std::string()};
     }
   }
   return std::nullopt;

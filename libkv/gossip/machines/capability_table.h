@@ -40,6 +40,7 @@ class CapabilityTable {
   struct Objection {
     MemberNumber member = 0;
     std::string text;
+    std::string change = {};  ///< The change that it would misread, if its version is known.
   };
   /// Returns the first member that would misread the change from `held` to `next`.
   std::optional<Objection> objection(const ClusterMap& held, const ClusterMap& next) const;

@@ -64,6 +64,12 @@ auto ProposalVetting::vet(const ClusterMap& held, msg::Propose& asked, Duration 
       replace_map(asked, with_held_transaction_sizes(held, *asked.map));
     objection = capabilities_.objection(held, *asked.map);
   }
+  if (objection && !objection->change.empty() && runs_without_node(objection->member))
+    return {Answer::invalid,
+            "member " + std::to_string(objection->member) +
+                "'s kv-node is not up, and last ran an older version, which would misread " +
+                objection->change +
+                ": start it in this version, and give a longer --timeout if it is starting"};
   if (objection) return {Answer::invalid, objection->text};
   asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
   return {};

@@ -8,6 +8,7 @@ unit_tests += {'gossip': files(
   'machines/map_register_test.cc',
   'machines/map_spread_test.cc',
   'machines/member_table_test.cc',
+  'machines/proposal_vetting_test.cc',
   'machines/register_cluster.cc',
   'machines/start_check_test.cc',
   'machines/start_registry_test.cc',
