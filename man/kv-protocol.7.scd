@@ -805,7 +805,7 @@ map        [format, cluster id (bin 16), epoch, partition bits, members, voters,
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
              format: 4 while a keyspace has large transactions, else 3 while one may have intents,
              else 2 while one has key groups, else 1
-             the last three: omitted from the end if empty or false
+             the last four: omitted from the end if empty or false
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: four, by daemon number
              state: 0 active, 1 standby, 2 leaving, 3 dead

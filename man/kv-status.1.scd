@@ -79,8 +79,8 @@ A _trouble:_ line reports a problem that needs an admin:
 - *Overload.* In three of the last five seconds, a coordinator has served requests while others were refused or queued for
   250 ms or more. The line names the client with the largest load; see *kv-top*(1).
 - *A slow member.* Its kv-node has taken at least 20 ms on average, and ten times as long as the fastest in its data centre.
-  Or reads have avoided this member alone for ten seconds, because it takes 5 ms or more under its share of them.
   That must hold for three quarters of a span of at least three seconds and 50 answers, within the last eight seconds.
+  Or reads have avoided this member alone for ten seconds, because it takes 5 ms or more under its share of them.
 - *A member that half works.* Its link loses packets, or a daemon turns connections away at a limit (*kv-network*(7)). Or a daemon
   has been unable to write its log for five seconds.
 

@@ -35,7 +35,9 @@ uint64_t used_with(const Settings& settings, const std::string& name, uint64_t b
   if (name == "node.memory") return std::max(bytes, kNodeBytesMin + kNodeValues * value);
   if (name == "coordinator.memory") return std::max(bytes, kCoordinatorValuesMin * value);
   // Scripts, caches and buffers grow with a gateway's setting, but are not counted in it.
-  return std::max(bytes, kGatewayValuesMin * value) / 2 * 3;
+  // kv-redis's TLS sessions can take as much as the setting once more.
+  const bool has_sessions = name == "redis.memory" && settings.has("redis.certificate_file");
+  return std::max(bytes, kGatewayValuesMin * value) / 2 * (has_sessions ? 5 : 3);
 }
 
 struct MemberMemory {

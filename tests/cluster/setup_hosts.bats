@@ -103,6 +103,21 @@ share_key() {
   on 4 'kv-setup --member 4 --address 127.0.0.4 --seed 127.0.0.1 --join --timeout 1m'
 }
 
+@test "the settings of a mistyped --member, whose name is another host's, yield to the corrected ones" {
+  local setup="PATH=$PWD/names:\$PATH kv-setup --no-start --founders host1,host2,host3"
+  make_machines
+  share_key
+  mkdir names
+  # shellcheck disable=SC2016 # The script expands it.
+  printf '%s\n' '#!/bin/sh' 'case $2 in host1) echo 127.0.0.1 ;; *) echo 192.0.2.2 ;; esac' >names/getent
+  chmod +x names/getent
+  on 1 "$setup --member 2"
+  on 1 "$setup --member 1"
+  assert_equal "$(cd machines/127.0.0.1/etc && echo member-*)" member-1.toml
+  on 1 "$setup --member 2"
+  assert_file_exist machines/127.0.0.1/etc/member-1.toml
+}
+
 @test "a refused or mistyped kv-setup leaves nothing in the way of the corrected one" {
   local join='kv-setup --address 127.0.0.4 --join'
   make_machines

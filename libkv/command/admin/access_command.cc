@@ -256,7 +256,11 @@ Result<ExitCode> remove_client(Session& session, const std::string& name,
       ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
           .front()
           .and_then(map_in);
-  if (agreed && agreed->epoch >= changed.epoch && !agreed->has_revoked(key))
+  if (!agreed || agreed->epoch < changed.epoch)
+    messages.say(
+        "warning: the key is revoked, but no member has confirmed that it is remembered: take it "
+        "out of scripts that run kv-access add --if-absent");
+  else if (!agreed->has_revoked(key))
     messages.say(
         "warning: the key is revoked, but not remembered, because a member runs an older version "
         "or has not reported its version: take it out of scripts that run kv-access add "

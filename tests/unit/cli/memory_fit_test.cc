@@ -53,6 +53,15 @@ TEST_F(MemoryFitTest, LargeValuesCount) {
   EXPECT_NE(fit("coordinator", 300, false).warning, "");
 }
 
+TEST_F(MemoryFitTest, TlsSessionsCount) {
+  set("redis.certificate_file", "/etc/kv/certificate.pem");
+  EXPECT_EQ(fit("redis", 512, false).warning, "");
+  set("redis.memory", "300MiB");
+  set("http.memory", "300MiB");
+  EXPECT_NE(fit("redis", 512, false).warning, "");
+  EXPECT_EQ(fit("http", 512, false).warning, "");
+}
+
 TEST_F(MemoryFitTest, WarnsIfTheSettingsOrTheirMinimumsCannotFit) {
   EXPECT_NE(fit("node", 128, true).warning, "");
   set("node.memory", "1GiB");

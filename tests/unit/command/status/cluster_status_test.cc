@@ -287,6 +287,14 @@ TEST(ClusterStatus, AMemberThatOthersHearButNobodyReachesMayHaveMoved) {
   EXPECT_TRUE(verdict.ends_with("or kv-member endpoint if its address has changed")) << verdict;
 }
 
+TEST(ClusterStatus, AMemberThatOthersHearButThatAcceptsNoConnectionMayLackDescriptors) {
+  ClusterSurvey survey = sample_survey();
+  silence(survey, 3);
+  survey.members[2].why = "no answer in time";
+  const std::string verdict = verdict_text(status_of(survey));
+  EXPECT_NE(verdict.find("A member has too many connections"), std::string::npos) << verdict;
+}
+
 TEST(ClusterStatus, ClocksThatAreApartAreNamed) {
   ClusterSurvey survey = sample_survey();
   const uint64_t now = 1'800'000'000'000'000;
