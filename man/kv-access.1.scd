@@ -22,7 +22,7 @@ kv-access - let clients connect over tcp, each by a key of its own
 *new-cluster-key* prints a new key file. *cluster-key* prints the setting with the cluster's public key, which clients need.
 
 *add* creates a key for a client, and prints that client's settings: the coordinators, the cluster's public key and the client's
-secret key. The secret key is stored nowhere else. *add* needs an encrypted cluster; start a throwaway one with *kv-cluster up --encrypted*.
+secret key. The secret key is stored nowhere else. *add* needs an encrypted cluster, such as that of *kv-cluster up --encrypted*.
 
 *new-client* makes such a file without a cluster, from the key in *KV_KEY_FILE* and the coordinators in *--endpoint*. *public-key* prints the public key of the client's file
 in *--config*. The client can connect once *add --public-key* has registered that.
@@ -33,8 +33,9 @@ lowest member. All data centres share one rotation, so add the clients of one da
 
 The list does not follow changes of members; *kv-network*(7) describes routing and DNS names, which do.
 
-If the output of *add*, *new-client* or *new-cluster-key* goes to a file, that file gets mode 600, because kv refuses a key that other users may
-read. A file that root shares with another group by mode 640 keeps that. On a host with other users, also set *umask 077* first, or they could open the file before its mode is changed.
+A file that receives the output of *add*, *new-client* or *new-cluster-key* gets mode 600, because kv refuses a key that other
+users may read. A file that root shares with another group by mode 640 keeps that. On a host with other users, also set *umask
+077* first, or they could open the file before its mode is changed.
 
 *alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
 are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
@@ -43,7 +44,7 @@ as *kv-member*(1) does, and exit 0 even if a member still lacks it.
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
 While a member runs a version before 0.6.0, *remove* warns that the key is not remembered. A *kv-access* of such a version readmits any key.
 
-*list* prints the clients with their public keys. It is the default action.
+*list*, the default action, prints the clients with their public keys.
 
 _ROLE_ is one of
 
@@ -56,7 +57,7 @@ _ROLE_ is one of
 |  admin
 :  also make keyspaces, and change members and clients
 
-The role _admin_ is not enough for *kv-member add*, *replace* and *endpoint*, which also need the cluster's key (*kv-member*(1)).
+*kv-member add*, *replace* and *endpoint* need the cluster's key; the role _admin_ is not enough.
 
 Clients connect only to coordinators; the ports of the other daemons accept only members.
 
@@ -66,7 +67,8 @@ Clients connect only to coordinators; the ports of the other daemons accept only
 	What the client may do; the default of *add* is _read_.
 
 *--keyspace-only* _KEYSPACE_
-	Limit the client to this keyspace. The option may be repeated. Without it, a new client may use all keyspaces. An _admin_ cannot be limited.
+	Limit the client to this keyspace. The option may be repeated. By default, a new client may use all. An _admin_ cannot be
+	limited.
 
 *--all-keyspaces*
 	With *alter*, let the client use all keyspaces.
@@ -122,7 +124,7 @@ host1$ (umask 077; kv-access add web --role write --keyspace-only sessions >web.
 web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
 ```
 
-"Automate it" in _/usr/share/doc/kv/installation.md_ shows how to make a client's file before the cluster exists.
+"Automate it" in _/usr/share/doc/kv/installation.md_ shows *new-client*.
 
 # BUGS
 

@@ -11,8 +11,8 @@ kv-backup - save every keyspace with its settings, and the access list
 
 # DESCRIPTION
 
-*kv-backup* writes a backup of the whole cluster into a new subdirectory of _DIR_, and prints its path. It creates _DIR_ if
-necessary. *kv-restore*(1) restores the backup into any cluster, and *kv-dump --from* reads it without one.
+*kv-backup* writes a backup of the whole cluster into a new subdirectory of _DIR_, which it creates if necessary, and prints its
+path. *kv-restore*(1) restores the backup into any cluster, and *kv-dump --from* reads it without one.
 
 A backup holds a dump of each keyspace (*kv-dump*(1)), the keyspaces' settings, and the clients' public keys and roles. It does
 not hold the cluster's secret key or the members' settings, so keep a copy of _/etc/kv_, too. The files (*kv-format*(5)) are not
@@ -21,9 +21,9 @@ encrypted, and only their owner can read them. If root writes into another user'
 The cluster serves during a backup, and a concurrent write may or may not be included. For an exact backup, make the keyspace
 read-only first (*kv-keyspace*(1)).
 
-A backup is written to _DIR/.kv-backup-partial_, and gets its name once all of it is on disk. A run that fails or is killed
-leaves earlier backups intact, and the next run cleans up after it. Only one *kv-backup* at a time can write to a directory. For
-network file systems, see _/usr/share/doc/kv/backups.md_.
+A backup is written to _DIR/.kv-backup-partial_, and gets its name once all of it is on disk. A failed or killed run leaves
+earlier backups intact, and the next run cleans up after it. Only one *kv-backup* at a time can write to a directory. For network
+file systems, see _/usr/share/doc/kv/backups.md_.
 
 *kv-backup* needs the role _admin_ (*kv-access*(1)) or the cluster's key. It connects to all coordinators, unless
 _client.routing_ is false. It uses up to about 250 MiB of memory in a cluster of any size, or more for values of many MiB.
@@ -64,7 +64,7 @@ backup. A keyspace that is dropped meanwhile or left out by an option is also re
 
 # CHOOSING A BACKUP
 
-A backup's name is a serial number and its start time in UTC, such as _000012-20261226T020000Z_.
+A backup's name is a serial number and its UTC start time, such as _000012-20261226T020000Z_.
 
 *--verify*, *kv-restore --from* and *kv-dump --from* take one backup, or a directory in which they use the newest. That is the
 last one written there, even if a clock was wrong; backups collected from several directories are ordered by time. When one
@@ -129,7 +129,7 @@ ReadWritePaths=/srv/backups/kv
 	keyspace was saved, but its transactions were not kept whole.
 
 *--verify*
-	Check all checksums of an existing backup. This needs no cluster.
+	Check all checksums of a backup, without a cluster.
 
 *--json*
 	Print an object with _path_, _time_ (the start), _cluster_ (the id), _clients_ (their number), _incremental_, _new\_bytes_,

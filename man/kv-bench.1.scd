@@ -20,8 +20,7 @@ Run the workload *load* first, with the same number of records, because reading 
 After SIGINT or SIGTERM, *kv-bench* waits for the operations in flight, prints the results, and dies of that signal. A second
 such signal ends it at once.
 
-The workloads *a* to *f* are those of YCSB. Their keys have a zipfian distribution (0.99), except in *d*. The workloads after
-them choose keys uniformly.
+The workloads *a* to *f* are YCSB's, with zipfian keys (0.99) except in *d*. The later ones choose keys uniformly.
 
 |[ *load*
 :< Inserts of every record, in order.

@@ -19,7 +19,7 @@ kv-cluster - run a throwaway cluster on this machine, without root
 # DESCRIPTION
 
 *kv-cluster* runs the daemons of a cluster as the calling user, for development and for trying out failures. Nothing restarts them
-after a crash or a reboot. For a cluster that keeps real data, see *kv-install*(7).
+after a crash or a reboot. For real data, see *kv-install*(7).
 
 It ignores your kv.toml, *KV_CONFIG*, *KV_ENDPOINT*, *KV_KEY_FILE* and *KV_KEYSPACE*, so it can run beside a real cluster.
 
@@ -28,8 +28,7 @@ four. In place of _M_, the word *redis* or *http* names that gateway for *kill*,
 *dir* and *log*; it takes no _DAEMON_.
 
 *up* _N_
-	Creates a cluster of _N_ members and waits until it serves. If the cluster exists, starts it again with its data and its
-	original options.
+	Creates a cluster of _N_ members, or restarts an existing one with its data and original options, and waits until it serves.
 
 *down*
 	Stops all daemons.
@@ -160,8 +159,6 @@ The default cluster has its sockets in *$XDG_RUNTIME_DIR*. A logout removes them
 restarts the daemons.
 
 # EXAMPLES
-
-Three members with both gateways, and a failure:
 
 ```
 $ kv-cluster up 3 --http 7080 --redis 6379 --set redis.idle_timeout=24h

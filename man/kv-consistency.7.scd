@@ -13,8 +13,8 @@ replicas have it on disk, and a get reads R replicas. A keyspace sets N and the 
 There are two kinds of keyspace (*kv-keyspace*(1)):
 
 *ap*
-	This kind is the default. It can serve requests without a majority of a key's replicas, and concurrent writers both succeed.
-	It has no compare-and-set and no locks. In an *lww keyspace*, created with *--lww*, the last write wins.
+	This default kind can serve requests without a majority of a key's replicas, and concurrent writers both succeed. It has no
+	compare-and-set and no locks. In an *lww keyspace* (*--lww*), the last write wins.
 
 *cp*
 	Each key is linearizable, and needs a majority of its replicas. The sections before *LINEARIZABLE KEYS* describe ap keyspaces.
@@ -39,7 +39,7 @@ These promises hold for every N, R and W, for sloppy and strict quorums, and for
 
 *A failed write is distinct from an unknown one*
 	Exit 3 (*unavailable*) means that nothing was stored anywhere. Exit 4 (*unknown*) means that the write may have been stored,
-	and may become visible later. kv never reports such a write as failed.
+	and may become visible later; kv never reports it as failed.
 
 *Safe to try again*
 	A put remains one write when the client or a coordinator retries it. The coordinator first asks every replica for the put, and
@@ -120,7 +120,7 @@ This also holds for repeated pauses, and for a cp key that several coordinators 
 round, each kv-node remembers at least the last 32,768 rounds that began with a prepare, until it restarts.
 
 The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets, but not scans, whose quorum needed a fallback.
-Each response also reports it (*kv-protocol*(7)), although commands do not show that.
+Responses (*kv-protocol*(7)) also report it, but commands do not.
 
 # CHOOSING R AND W
 
@@ -238,16 +238,11 @@ client 2    get k                   v
 
 # SIBLINGS
 
-Siblings are values of one key whose writers did not know of each other. kv detects them with dotted version vectors, which
-*kv-explain*(1) shows. An lww keyspace has none. Siblings with the same bytes are shown as one, and a put wins over a concurrent
-delete.
+Siblings are values of one key whose writers did not know of each other; *kv-explain*(1) shows their version vectors. An lww
+keyspace has none. Siblings with the same bytes are shown as one, and a put wins over a concurrent delete.
 
 If a key has siblings, *kv-get* prints no value and exits with 5. To resolve them, use *kv-merge*(1), or put the merged value with
-the context of the get:
-
-```
-$ kv-get cart --siblings --context-to ctx >all && ./merge <all >new && kv-put cart --context ctx <new
-```
+the context of *kv-get --siblings*.
 
 A put is refused (exit 2) if it would leave more than 100 siblings, or more than 4 MiB of them. This limit never blocks repair,
 hinted handoff or other merges between replicas.
@@ -258,9 +253,8 @@ In a cp keyspace, a majority of a key's replicas agrees on every change. There a
 get, put and delete takes effect at one moment between its start and its end, and all clients see the same order. Without a
 majority the key is *unavailable*; it is never stale.
 
-*Conditions.* *kv-put* and *kv-del* accept *--if-absent*, *--if-present* and *--if-context*, and exit with 5 if the condition
-fails. *kv-update*(1) builds atomic updates such as counters on that, and *kv-lock*(1) builds locks, whose holders can overlap if
-one is paused past its ttl.
+*Conditions.* *kv-put* and *kv-del* accept conditions such as *--if-absent*. *kv-update*(1) builds atomic updates on them, and
+*kv-lock*(1) builds locks, whose holders can overlap if one is paused past its ttl.
 
 *Unknown outcomes.* After exit 4, the change becomes visible later or never. It is never applied twice.
 
@@ -270,8 +264,8 @@ one is paused past its ttl.
 change of the cluster map. If a majority is lost at once, see *Known losses*. If a majority is declared dead, the remaining
 replicas count without *kv-member accept-loss*. In both cases, acknowledged changes may be missing.
 
-In this queue, each job runs once, however many workers there are. A claim stays until it expires, even if its worker has died or
-finished, so give each job a unique name.
+In this queue, each job runs once. A claim stays until it expires, even if its worker has died or finished, so give each job a
+unique name.
 
 ```
 $ kv-scan --keys --prefix job: | while read -r job; do
@@ -316,13 +310,12 @@ Timestamps and expiry use the *cluster's time*, the median of the members' clock
 loses no write, hides no key and frees no lock early. A member that hears too few clocks keeps its last agreed offset. If it has
 none, and the cluster has one or two members, it uses its host's clock.
 
-A member uses its host's clock while that is within a quarter of a second of the cluster's time. It learns the other clocks from
-heartbeats, and a delayed heartbeat looks like a clock that is behind. It therefore sets its time back by more than a quarter of a
-second only after the median has been behind for five seconds. After its start it waits only half a second, and not at all if the
-difference is over a minute. See also *Clocks* in *LIMITS*.
+A member uses its host's clock while that is within a quarter of a second of the cluster's time. Because heartbeats can be
+delayed, it sets its time back by more than a quarter of a second only after the median has been behind for five seconds. After
+its start it waits only half a second, and not at all if the difference is over a minute. See also *Clocks* in *LIMITS*.
 
-In an lww keyspace, a replica gives a new write a later timestamp than the value that it holds, even if that lies in the future.
-The key therefore stays writable.
+In an lww keyspace, a replica gives a new write a later timestamp than its present value, even a future one, so the key stays
+writable.
 
 ## Disputed time
 
@@ -338,7 +331,7 @@ in an ap keyspace may return a value past its ttl. Only these requests fail, wit
 
 # DELETES AND EXPIRY
 
-A delete stores a tombstone. A value with a ttl becomes a tombstone at an instant that the minting replica sets.
+A delete stores a tombstone. A value with a ttl becomes one at an instant that the minting replica sets.
 
 A plain delete removes every value that the replicas report before it is acknowledged, whatever their timestamps. A plain put
 replaces what the minting replica holds, and the values with older timestamps at other replicas.
@@ -447,7 +440,7 @@ that map.
 
 # LIMITS
 
-kv cannot detect or prevent the following cases.
+kv cannot detect or prevent the following.
 
 ## Old directories
 
@@ -463,9 +456,9 @@ values. To be safe, start a member with an empty directory instead of a snapshot
 ## Lost replicas
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
-  had are gone, so replace one disk at a time.
+  had are gone.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
-  losses. Accepting covers only the loss that was shown; a later one must be accepted separately.
+  losses. Accepting covers only the loss that was shown.
 
 ## Clones and dead members
 

@@ -17,9 +17,9 @@ its answers promise.
 One replica *mints* each put (*kv*(7)), if possible the first live one in the coordinator's data centre. A get asks the nearest R
 replicas, and one more if an answer is late, and repairs those that are stale.
 
-The coordinator *gives up* on a kv-node that is down or silent, as *Slow replicas* in *kv-consistency*(7) describes. It still
-asks such a kv-node if the live replicas and fallbacks do not suffice, so the death of a kv-gossip makes no kv-node unreachable.
-If gossip does not report the kv-node as up, it must answer within 200 ms, or 800 ms for a scan's page.
+The coordinator *gives up* on a kv-node that is down or silent (*kv-consistency*(7), *Slow replicas*). It still asks it if the
+live replicas and fallbacks do not suffice, so the death of a kv-gossip makes no kv-node unreachable. If gossip does not report
+the kv-node as up, it must answer within 200 ms, or 800 ms for a scan's page.
 
 The coordinator answers _no\_map_, and clients retry, before it has a cluster map, while it is displaced (*kv-gossip*(8)), and
 once it knows that its member was declared dead. In a cluster of three or more, it answers _busy_ for up to two seconds after its
@@ -40,19 +40,14 @@ The commands, gateways and C++ client have such a window, too. A request that ha
 fails as _unavailable_, with the reason "not sent". Prompt retries under overload, and the extra reads for late gets, are each
 limited to a tenth of the requests.
 
-Clients and gateways before version 0.5.0 have no window, so they keep sending and retrying during an overload, and their reads
-wait at the coordinator instead. It protects itself from them in two ways:
+Clients and gateways before version 0.5.0 have no window, and keep sending during an overload. If their requests pile up in the
+coordinator's sockets for a quarter of a second, it starts no queued request for up to 100 ms, and reads the backlog into its
+queue, where requests can expire. If hundreds of one connection's requests expire each second, and fewer are served, it discards
+that connection's excess without a reply. Those requests time out, and writes end as _unknown_. This affects all users of an old
+gateway. Both measures can also affect a newer client, whose writes look like an old client's unless they have waited for its
+window.
 
-- If their requests pile up in its sockets for a quarter of a second, it stops starting queued requests for up to 100 ms, and
-  reads the backlog into its queue. Requests can expire there, instead of being served after their clients have given up.
-- If hundreds of one connection's requests expire each second, and fewer are served, it discards that connection's excess requests
-  without a reply, because even refusals take time. They time out, and writes end as _unknown_. This affects all users of an old
-  gateway, because they share one connection.
-
-Both measures can also affect a newer client, because a write that did not have to wait for its window looks like an old client's.
-
-Transactions that share a key run in the order of their arrival at a coordinator, but wait for each other for at most half a
-second.
+Transactions that share a key run in order of arrival at a coordinator, but wait for each other for at most half a second.
 
 *kv-status*(1) reports an overload, and *kv-top*(1) shows its cause.
 
@@ -92,7 +87,7 @@ The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 	_unknown_ for a put that may have been stored, and exits 0.
 
 *SIGKILL*
-	This is safe at any moment. Clients turn to another coordinator, and a put that they resend is stored once.
+	This is safe at any moment. A put that a client resends elsewhere is stored once.
 
 ; include daemon-log
 

@@ -12,7 +12,7 @@ kv-del - delete keys
 
 # DESCRIPTION
 
-*kv-del* deletes each _KEY_ in turn, or all keys with a prefix. Deleting a key that does not exist is not an error.
+*kv-del* deletes each _KEY_ in turn, or all keys with a prefix. Deleting a missing key is not an error.
 
 ```
 $ kv-del greeting
@@ -127,7 +127,7 @@ With several keys, the code describes those that failed; the others are deleted.
 
 # EXAMPLES
 
-Delete a range of keys, the keys listed in a file, and a key that contains a NUL:
+Delete a range, the keys in a file, and a key with a NUL:
 
 ```
 $ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del -0

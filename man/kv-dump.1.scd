@@ -11,8 +11,8 @@ kv-dump - write a keyspace to stdout, for kv-restore
 
 # DESCRIPTION
 
-*kv-dump* writes one keyspace to stdout, from the cluster or from a backup. *kv-restore*(1) loads the dump into the same
-cluster or another one. This replaces the previous dump only if the new one is complete:
+*kv-dump* writes one keyspace to stdout, from the cluster or from a backup. *kv-restore*(1) loads the dump into any cluster. This
+replaces the previous dump only if the new one is complete:
 
 ```
 $ kv-dump --keyspace shop >shop.new && mv shop.new shop.dump
@@ -37,8 +37,7 @@ newest keys could be missing without any sign. Two options rescue data from a cl
 - *--r 1* reads an unconfirmed replica if no other answers.
 - *--sloppy* reads what is left of a partition whose replicas have all lost data. It still needs R replicas, so add *--r 1*.
 
-If *kv-dump* had to use such replicas, it warns that keys may be missing or old, and exits 0. Do not replace a good backup
-with that dump.
+If it uses such replicas, it warns that keys may be missing or old, and exits 0. Do not replace a good backup with that dump.
 
 # OPTIONS
 
@@ -104,13 +103,7 @@ with that dump.
 
 # EXAMPLES
 
-Look up keys in yesterday's backup:
-
-```
-$ kv-dump --from /var/backups/kv --as-of yesterday --prefix user:7 --jsonl
-```
-
-Copy a keyspace to another cluster, or to another keyspace:
+Copy a keyspace to another cluster or keyspace:
 
 ```
 $ kv-dump | KV_ENDPOINT=tcp://127.0.0.1:8003 kv-restore

@@ -30,7 +30,7 @@ Each member gets a row:
    locked the key.
 
 Replicas may differ briefly after a write, and for longer after a member was down. Reads merge them, so a difference does not
-mean that a read was wrong.
+imply a wrong read.
 
 Below the table, each sibling has a line with its dot, its size or *deleted*, and when it was written and expires, in the
 cluster's time. A cp key has a *version* in place of the dot, and the *ballot* (epoch, time and step) of the round that wrote

@@ -219,8 +219,7 @@ offset   of the record in its segment
 ```
 
 A record is valid only if its kind is 1 to 3 and its first sequence is not 0. Every record except the segment's header has at
-least one operation. A record survives a crash completely or not at all, but the last one's padding may then hold old data. The
-salt and offset in the checksums keep old data and values from being mistaken for records.
+least one operation. A record survives a crash completely or not at all, but the last one's padding may then hold old data.
 
 The first record is the segment's header. Its sequence is the first that the segment may hold, and all lower ones were durable
 when it was written. Its payload is:
@@ -509,8 +508,7 @@ prefix          the byte 0xff, then "kv-redis": 9 bytes
 ```
 
 Collections have at least one element, and no member occurs twice. Set members are sorted by their bytes, and those of a sorted
-set by score and then bytes. Hash fields are in insertion order. For example, _SADD tags red_ stores the prefix, _h_, the byte 10,
-the prefix, _u_, the bytes 4 and 3, and _red_.
+set by score and then bytes. Hash fields are in insertion order.
 
 A set, sorted set or list looks like a hash with one field, so that a gateway of 0.3.0 preserves it. It is read as a hash if it
 has more fields or another letter, or if its elements break these rules. In a real hash, a field that consists of the prefix and

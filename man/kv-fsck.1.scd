@@ -41,27 +41,23 @@ A kv-gossip's _meta.sqlite_ is damaged
 	Move the _gossip_ directory aside and start the kv-gossip. If half of the voters or more have lost their directories, use
 	*kv-recover*(1).
 
-To replace a kv-node's directory, follow "Data is corrupt" in _/usr/share/doc/kv/troubleshooting.md_. Keep the old directory until
-the cluster has settled; if there are no other replicas, it is the only copy of the data.
+To replace a kv-node's directory, follow "Data is corrupt" in _/usr/share/doc/kv/troubleshooting.md_. Keep the old one until the
+cluster has settled; without other replicas, it is the only copy.
 
 # NOTES
 
-A line beginning with *note:* does not count as corruption. It reports one of these:
+A *note:* is not corruption. It reports one of these:
 
 - A torn tail: an incomplete last write in the commit log, which was never acknowledged (*kv-log*(1)).
-- A table that the manifest does not list. A crash left it behind, and the next start removes it.
+- An unlisted table that a crash left behind. The next start removes it.
 - A file that does not belong to kv.
 - A check that damaged metadata has prevented. Use *kv-sst*(1) and *kv-log*(1) instead.
 
 # CHECKS
 
-In both kinds of directory, *kv-fsck* checks the structure, checksums and identity of _meta.sqlite_. In a kv-node's, it also
-checks that:
-
-- the incarnation, the cluster map and the manifest are valid;
-- each listed table exists, matches the manifest, and passes the checks of *kv-sst*(1);
-- each log record has a valid checksum, and none is missing that is known to have been synced;
-- each key and value can be decoded (*kv-format*(5)).
+*kv-fsck* checks the structure, checksums and identity of _meta.sqlite_. For a kv-node, it also checks the incarnation, the
+cluster map and the manifest, each listed table (against the manifest, and as *kv-sst*(1) does), and each log record's checksum.
+No record that is known to have been synced may be missing, and each key and value must be decodable (*kv-format*(5)).
 
 A finding's offset is the start of the damaged block, log record or unreadable bytes, and the check continues after it. A finding
 in the metadata names the SQLite table and key instead. Bytes that are not printable ASCII are printed as \\xNN, and a backslash
@@ -75,10 +71,9 @@ is doubled.
   recorded the log's position. The manifest records it at each flush and compaction, and every few seconds while the kv-node
   writes.
 - A damaged header in the last record of a segment may be only a note if its operations are already in tables.
-- *kv-fsck* does not check unused parts of _meta.sqlite_, spare segments, reserve files, or tables that the manifest does not
-  list. Damage there is harmless.
+- Unused parts of _meta.sqlite_, spare segments, reserve files and unlisted tables are not checked. Damage there is harmless.
 - A directory that was restored as a whole to an earlier state passes the check; the voters detect that (*kv-node*(8)).
-- *kv-fsck* does not compare the Merkle leaves with the data. A running kv-node does that, and logs _leaves\_differ_.
+- Only a running kv-node compares the Merkle leaves with the data, and logs _leaves\_differ_.
 
 # OPTIONS
 

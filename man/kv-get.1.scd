@@ -20,16 +20,15 @@ $ kv-get greeting
 hello
 ```
 
-The value is printed byte for byte. Only on a terminal is a missing final newline added. If _KEY_ is *-*, the key is read
-from stdin, as one line.
+The value is printed byte for byte. Only on a terminal is a missing final newline added. If _KEY_ is *-*, the key is one line of
+stdin.
 
-Concurrent writes can leave a key with several values, called *siblings* (*kv-consistency*(7)). *kv-get* does not choose
-between them, and exits 5 unless you give *--siblings*.
+If concurrent writes have left several values, or *siblings* (*kv-consistency*(7)), *kv-get* exits 5 unless you give *--siblings*.
 
 ## Several keys
 
 To print several keys, choose a format: *-0*, *--tsv* or *--jsonl*. The keys are fetched in parallel and printed in the
-order given. A key that does not exist is reported on stderr and skipped.
+order given. A missing key is reported on stderr and skipped.
 
 With *-*, the keys are read from stdin in the same format, as *kv-scan --keys* writes them. With *--meta*, *--siblings* or
 *--to* and no format, each line is one literal key. If the value of a key from stdin cannot be read or printed, the output marks
@@ -139,12 +138,6 @@ failed.
 $ kv-get --context-to ctx cart:7 >old &&
     jq '. + ["milk"]' <old >new &&
     kv-put --context ctx cart:7 <new
-```
-
-Read many keys:
-
-```
-$ kv-scan --prefix cart: --keys -0 | kv-get -0 - >carts
 ```
 
 # SEE ALSO

@@ -17,11 +17,11 @@ Each member runs one kv-gossip. Together they detect failures, and agree on the 
 
 The kv-gossips exchange heartbeats four times a second. A member is *suspect* when its heartbeats are later than usual. It is
 *down* when it stays silent and two other members suspect it. Those two must be in different racks or data centres if there are
-several. If only two members are left, one is enough. A daemon of the same member is reported as down after 1.2 seconds of
-silence, without a second opinion.
+several. With only two members left, one is enough. A daemon of the same member is reported as down after 1.2 seconds of silence,
+without a second opinion.
 
-Each kv-gossip also probes its direct links to two members a second, and repeats an unanswered probe each second. *kv-status*(1)
-names a live member that has missed ten probes in a row.
+Each kv-gossip also probes its direct links to two members a second, and repeats unanswered probes each second. *kv-status*(1)
+names a live member that misses ten in a row.
 
 ## The cluster map
 

@@ -12,7 +12,7 @@ kv-http - serve a kv cluster over HTTP, with a console and metrics
 
 kv-http is a *gateway*: it accepts HTTP/1.1, and carries out each request as a client of a kv cluster. It also serves a health
 check, metrics for Prometheus, and a read-only console. It keeps no data, so any number of gateways may serve the same keys.
-_/usr/share/doc/kv/applications.md_ has the set-up, example programs, and a configuration for nginx.
+_/usr/share/doc/kv/applications.md_ has the set-up, examples, and an nginx configuration.
 
 # SETTINGS
 
@@ -111,14 +111,14 @@ In a cp keyspace, a POST with *?add=*_N_ and no body atomically adds a decimal n
 *kv-update --add* does. The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with
 _If-Match: \*_. A value that is not a number gets 400. The key keeps its expiry, unless *?ttl* gives a new one.
 
-Concurrent additions to one key in one gateway are stored together, so they do not conflict. kv-http never repeats an addition
-that ends with 504.
+A gateway stores concurrent additions to one key together, without conflicts. kv-http never repeats an addition that ends with
+504.
 
 # BULK LOADS
 
-A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line succeeds or fails by itself, and the lines
-of one key are written in order. Nothing is stored before the whole body has arrived. A client that disconnects after that must
-assume that any line may be stored.
+A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each line succeeds or fails by itself, and one key's
+lines are written in order. Nothing is stored before the whole body has arrived. If the client disconnects after that, any line
+may be stored.
 
 *?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores each
 line's _expiry_; without it, _Kv-Warning_ says that the expiry was dropped. _Kv-Stored_ and _Kv-Rejected_ count the lines, and
@@ -176,9 +176,9 @@ keyspace, *?prefix*, *?from* and *?to*. With curl, use *-N* to see each line at 
 If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.
 
-A watch moves to another coordinator if its own reaches too few replicas (*kv-watch*(1)). If none reaches enough, the watch keeps
-trying, also before its first _synced_, and changes may be late. It is silent meanwhile unless it has *?warnings*, which adds the
-lines below. They are independent of _reset_ and _synced_, which alone say whether the state is complete.
+A watch changes its coordinator as *kv-watch*(1) does. If none reaches enough replicas, it keeps trying, also before its first
+_synced_, and changes may be late. It is silent meanwhile unless it has *?warnings*, which adds the lines below. They are
+independent of _reset_ and _synced_, which alone say whether the state is complete.
 
 ```
 {"event":"warning","reason":"..."}
@@ -210,8 +210,7 @@ These routes and the console need only the role _read_. They share one survey, w
 
 The page at _/_ shows the report of *kv-status*(1), the ring, request rates, latencies and keyspaces. It refreshes about once a
 second, and warns if that fails or its data is over seven seconds old. It loads nothing from other hosts, and cannot change the
-cluster. If the gateway has a token, the page asks for it and keeps it until the tab is closed. The routes below _/console/_ are
-meant only for this page.
+cluster. It asks for the gateway's token, if any, and keeps it until the tab is closed. The routes below _/console/_ are internal.
 
 In the ring, the partitions run clockwise. Each band is one replica in its member's colour, the first outermost. Hatched replicas
 are on members that are down, and a mark on the rim shows a move. A keyspace's keys and size count one replica, before
@@ -254,7 +253,7 @@ GATEWAYS.
 
 # ERRORS
 
-The body of an error is a line of text that gives the reason.
+An error's body is a line of text with the reason.
 
 *400*
 	The request is invalid, the keyspace does not exist, or the key would have too many siblings.
@@ -269,7 +268,7 @@ The body of an error is a line of text that gives the reason.
 	The key has no value, or the path is not a route.
 
 *405*
-	The route does not take this method. _Allow_ lists the methods that it takes.
+	The route takes only the methods that _Allow_ lists.
 
 *412*
 	A condition does not hold. Nothing was stored.
@@ -331,7 +330,7 @@ _/health_ and _/metrics_, and new requests get 503 earlier:
 
 ; include daemon-readiness
 
-It also starts if the cluster does not answer. Requests then fail until it does.
+It also starts if the cluster does not answer; requests fail until it does.
 
 HTTP/1.0, nginx's default for backends, has no chunks, so kv-http resets the TCP connection of a failed scan or watch. A Unix
 socket cannot be reset, so use _proxy\_http\_version 1.1_ with one. A client may close its sending side after a request, except
@@ -387,10 +386,10 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 # FILES
 
 _/etc/kv/http-NAME.toml_
-	The settings that the unit kv-http@NAME reads. The file holds a secret, so it must belong to the user _kv_ and have mode 600.
+	The settings of the unit kv-http@NAME. The file holds a secret, so it must belong to the user _kv_ and have mode 600.
 
 _/run/kv-http-NAME/_
-	The directory in which that unit may create a Unix socket.
+	Where that unit may create a Unix socket.
 
 # EXAMPLES
 

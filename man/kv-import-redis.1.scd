@@ -20,11 +20,11 @@ supported. The command warns if other databases have keys, or if _SOURCE_ is a r
 If _SOURCE_ is a node of a Redis Cluster, each shard is copied from its master's announced address, with the same password. That
 needs CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.
 
-The copy is not a snapshot, so stop the application's writes if you need an exact one. A second run overwrites the keys, but does
-not delete those that have disappeared from Redis. A time to live is cut to 36,500 days.
+The copy is not a snapshot; for an exact one, stop the application's writes. A second run overwrites the keys, but does not delete
+those that Redis no longer has. A time to live is cut to 36,500 days.
 
-Strings, hashes, sets, sorted sets and lists are copied. That includes HyperLogLogs, bitmaps and geo indexes, although kv-redis
-has no commands for them. Other types, such as streams, are left behind.
+Strings, hashes, sets, sorted sets and lists are copied. That includes HyperLogLogs, bitmaps and geo indexes, whose commands
+kv-redis lacks. Other types, such as streams, are left behind.
 
 # OUTPUT
 
@@ -59,7 +59,7 @@ If the import ends early, the last line begins with "the import is incomplete". 
 	Copy only the keys that match this pattern of Redis's SCAN.
 
 *--password-file* _FILE_
-	Read Redis's password from _FILE_. It has one line, and only its owner may be able to read it.
+	Read Redis's password from _FILE_. It must have one line, and be readable only by its owner.
 
 *--user* _NAME_
 	The Redis user that the password belongs to. It needs *--password-file*.
@@ -114,8 +114,6 @@ If the import ends early, the last line begins with "the import is incomplete". 
 	See *OPTIONS*. The timeout applies to Redis, too.
 
 # EXAMPLES
-
-Copy database 0 into the keyspace _redis_:
 
 ```
 $ kv-import-redis localhost:6379

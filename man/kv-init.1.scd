@@ -15,10 +15,10 @@ member's labels, weight and endpoints from that member's *kv.toml*(5), and choos
 over data centres, racks and hosts. The keyspace _default_ gets N = min(3, members), and majorities as R and W. *kv-init* waits
 until all running daemons have the cluster map, and names on stderr those that lack it after *--timeout*.
 
-From then on, each member's data directory belongs to this cluster permanently. If the labels do not allow replicas to be spread evenly, *kv-init* warns. If they
-do not allow them to be placed at all, as with fewer hosts than N, it fails.
+From then on, each member's data directory belongs to this cluster permanently. *kv-init* warns if the labels prevent an even
+spread of replicas, and fails if they allow no placement, as with fewer hosts than N.
 
-Nothing is created if a member belongs to a cluster already, or does not answer in time. Two runs at the same time create one cluster.
+Nothing is created if a member belongs to a cluster already, or does not answer in time. Two concurrent runs create one cluster.
 
 # OPTIONS
 
@@ -26,15 +26,16 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 	A member's number, and the endpoint of its kv-gossip. Once for each member.
 
 *--partitions* _Q_
-	The number of partitions, a power of two up to 16,384. It cannot be changed later. The default, _256_, suits up to 100 members;
-	see _/usr/share/doc/kv/sizing.md_.
+	The number of partitions, a power of two up to 16,384. It cannot be changed. The default, _256_, suits up to 100 members; see
+	_/usr/share/doc/kv/sizing.md_.
 
 *--timeout* _DURATION_
 	Wait this long for the members to start, and then as long for the voters. The default is _10s_.
 
 *--if-absent*
 	Succeed, and print the cluster as it is now, if it exists with all of these members and this number of partitions. It may have gained members, and some may be down or
-	have lost their disks. Any other cluster is an error that names the difference. So every host may run the same command, at the same time and repeatedly.
+	have lost their disks. Any other cluster is an error that names the difference. So all hosts may run the same command,
+	concurrently and repeatedly.
 
 *--founder* _NUMBER_
 	Act for this member, as *kv-serve*(8) and *kv-setup*(8) do; see FOUNDERS there. It succeeds if any cluster has the member. It creates one only if the

@@ -41,13 +41,13 @@ starts with the keyspace *default*.
 and remove nothing if somebody else empties or recreates the keyspace before you answer. Each member deletes the data in the
 background, or when it returns.
 
-A change needs a majority of the voters. The command returns when all running members have it, as *kv-member*(1) describes, so a
-put right after *create* finds the keyspace at any member.
+A change needs a majority of the voters. The command returns when all running members have it (*kv-member*(1)), so a put right
+after *create* finds the keyspace at any member.
 
 # CHANGING THE REPLICAS
 
-Keyspaces with the same N and placement share their partitions. A change of either setting therefore applies to all of them, and
-*alter* names them. An R or W that was a majority remains a majority. If R + W was greater than N, it remains greater.
+Keyspaces with the same N and placement share their partitions, so a change of either applies to them all, and *alter* names them.
+An R or W that was a majority remains a majority. If R + W was greater than N, it remains greater.
 
 *Raising N.* The cluster adds one replica at a time in the background, and resumes after a crash. Each step waits until all
 members that hold the partitions are running and no partition is moving. *kv-ring*(1) shows the progress: 1,1>2,1 is a partition
@@ -63,9 +63,8 @@ those that a raise cannot place. *alter* first brings the remaining replicas in 
 none may be refilling. It waits up to *--timeout* for that, or longer while it makes progress. N, R and W then change in one step.
 N cannot be lowered during a raise, unless too few hosts are left to finish the raise. Lowering N then cancels it.
 
-*Placement.* *alter --placement* sets the number of replicas in each data centre. A data centre that it does not name gets none.
-If the sum stays the same, replicas move in the background. Otherwise N is raised or lowered as described above. In a keyspace
-that has a placement, *--n* alone cannot change N.
+*Placement.* *alter --placement* sets the number of replicas in each data centre; unnamed ones get none. If the sum stays the
+same, replicas move in the background. Otherwise N is raised or lowered as above. With a placement, *--n* alone cannot change N.
 
 # TRANSACTIONS
 
@@ -90,10 +89,9 @@ read-only but the command exits 4; repeat it when the member answers.
 
 # SIZE LIMITS
 
-*--bytes-max* keeps one keyspace from filling the disks. At the limit, a write that would create a key or make its value longer is
-refused, and so is a whole transaction with such a write. Nothing is stored: commands exit 7, kv-http answers 507, and kv-redis
-_OOM_. Gets, deletes and other overwrites still work. In a cp keyspace with a limit, a write that makes a value longer always
-takes two round trips.
+At the limit of *--bytes-max*, a write that would create a key or make its value longer is refused, and so is a whole transaction
+with such a write. Nothing is stored: commands exit 7, kv-http answers 507, and kv-redis _OOM_. Gets, deletes and other overwrites
+still work. In a cp keyspace with a limit, a write that makes a value longer always takes two round trips.
 
 The limit counts each record once, before compression: its key, its value, and about 60 bytes. A delete frees its share at once,
 and an expired value some seconds later. Tombstones are not counted, but a keyspace is also full when its records and tombstones
@@ -113,12 +111,12 @@ limit. The limit is not exact:
 
 # KEY GROUPS
 
-By default, the hash of the whole key chooses its partition, so even a short scan must search every partition. With *--group-by*,
-in an ap or cp keyspace, the hash of the key's *group* chooses it. A scan, count, prefix delete or watch within one group then
-involves only one partition, however large the cluster is.
+By default, the whole key's hash chooses its partition, so even a short scan searches every partition. With *--group-by*, in an ap
+or cp keyspace, the hash of the key's *group* chooses it. A scan, count, prefix delete or watch within one group then involves
+only one partition.
 
 The group is the beginning of the key, up to and including the first separator, or the _N_-th with *--group-fields* _N_. A key
-that has too few separators is a group of its own.
+with too few separators is its own group.
 
 ```
 options                          key            group
@@ -128,27 +126,22 @@ options                          key            group
 ```
 
 A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other
-ranges return correct results, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
+ranges work, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
 
-The keys of a group remain separate records, and a scan of them is not a snapshot. To change the grouping, create another keyspace
-and copy the keys while nobody writes:
-
-```
-$ kv-keyspace create events2 --group-by /
-$ kv-dump --keyspace events | kv-restore --keyspace events2
-```
+The keys of a group remain separate records, and a scan of them is not a snapshot. To change the grouping, create another
+keyspace, and copy the keys with *kv-dump*(1) while nobody writes.
 
 ## Choosing groups
 
-Begin each key with the thing that the application lists by, such as a user or a device, and put the sort order after the
-separator, as in _ann/2027-01-31T12:00:00_. Choose a separator that cannot occur in the group's name. Aim for many more groups
-than partitions, each with a small share of the data and requests; a date or a country alone makes a poor group.
+Begin each key with what the application lists by, such as a user or a device, and put the sort order after the separator, as in
+_ann/2027-01-31T12:00:00_. Choose a separator that cannot occur in the group's name. Aim for many more groups than partitions,
+each with a small share of the data and requests; a date or a country alone makes a poor group.
 
 kv never limits or splits a group. A very large or very busy one has these costs:
 
 - Only the N members of its partition serve it, and their other keys wait behind its requests. More members do not help.
-- Each of those members needs disk space for all of it. The disks fill unevenly, because kv balances the number of partitions and
-  not their sizes.
+- Each of those members needs disk space for all of it. The disks fill unevenly, because kv balances partitions by number, not by
+  size.
 - The parts of *kv-scan --segment* differ in size, and the sampled key counts and sizes in the metrics and the console become
   rough.
 
@@ -186,8 +179,7 @@ keyspace while all members are up.
 # OPTIONS
 
 *--kind* _KIND_
-	*create*: *ap* (the default) or *cp*. An ap keyspace keeps concurrent writes as siblings, and a cp keyspace is linearizable. See
-	*kv-consistency*(7).
+	*create*: *ap* (the default), which keeps concurrent writes as siblings, or *cp*, which is linearizable (*kv-consistency*(7)).
 
 *--n* _N_
 	*create*, *alter*: the number of replicas of each key, from 1 to 7. The default is 3, or the number of members if that is
@@ -211,8 +203,8 @@ keyspace while all members are up.
 	*alter*: count fallbacks again.
 
 *--lww*
-	*create*: keep only the write with the latest timestamp, in the cluster's time. There are no siblings, so one of two
-	concurrent writes is lost, although both were acknowledged.
+	*create*: keep only the write with the latest timestamp, in the cluster's time. One of two concurrent writes is then lost,
+	although both were acknowledged.
 
 *--ttl* _DURATION_
 	*create*, *alter*: make values expire after this time, unless a put gives another one. With _0s_, they do not expire.

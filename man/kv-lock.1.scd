@@ -11,15 +11,15 @@ kv-lock - run a command while holding a lock of the whole cluster
 # DESCRIPTION
 
 *kv-lock* is *flock*(1) for a cluster. It waits for the lock named _KEY_, runs _COMMAND_, releases the lock, and exits with the
-command's exit code. It renews the lock while the command runs, so the command may take longer than *--ttl*. Two commands under
-one lock do not overlap, with the exceptions in *LIMITS*.
+command's exit code. It renews the lock meanwhile, so the command may outlast *--ttl*. Two commands under one lock do not overlap,
+with the exceptions in *LIMITS*.
 
 The lock is a key of up to 1,018 bytes in a cp keyspace, and needs the role _write_ (*kv-access*(1)). *kv-get* _KEY_ shows the
 holder's host and process. The key expires unless it is renewed, which frees the lock of a holder that has died.
 
-By default, *kv-lock* waits without a time limit, also while the cluster is unavailable. Waiters take turns, in about the order
-of their arrival. The next one keeps a claim in the key _KEY_*:waiter*, which expires within three seconds if that waiter is
-killed. *--nonblock*, the last attempt of *--wait*, and versions before 0.5.0 ignore the claim.
+By default, *kv-lock* waits without a time limit, also while the cluster is unavailable. Waiters take turns, roughly in order of
+arrival. The next one keeps a claim in the key _KEY_*:waiter*, which expires within three seconds if that waiter is killed.
+*--nonblock*, the last attempt of *--wait*, and versions before 0.5.0 ignore the claim.
 
 ## The command
 
@@ -49,9 +49,9 @@ has another holder. Descendants in other sessions get SIGKILL as soon as the oth
 
 ## The fence
 
-The command finds a 64-bit number in *KV_LOCK_FENCE* that is higher than that of every earlier holder of this lock. Send it with
-each request to the resource that the lock protects. If the resource refuses numbers below the highest that it has seen, a
-former holder cannot overwrite its successor's work.
+The command finds a 64-bit number in *KV_LOCK_FENCE* that exceeds that of every earlier holder of this lock. Send it with each
+request to the protected resource. If the resource refuses numbers below the highest that it has seen, a former holder cannot
+overwrite its successor's work.
 
 The last fence is stored in the key _KEY_*:fence*, which never expires. The next is that number plus one, or the cluster's time
 in microseconds since 1970, whichever is higher. So fences keep rising even if you delete that key, empty the keyspace, or
@@ -128,7 +128,7 @@ the lock afterwards, it only warns, and the lock expires. Its own failures have 
 # ENVIRONMENT
 
 *KV_LOCK_FENCE*
-	*kv-lock* sets this variable for the command. See *The fence*.
+	It is set for the command. See *The fence*.
 
 ; include client-environment
 

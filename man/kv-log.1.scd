@@ -10,11 +10,11 @@ kv-log - inspect and verify a commit log
 
 # DESCRIPTION
 
-Use *kv-log* after a crash, or after a finding of *kv-fsck*(1), to see whether the commit log of a stopped *kv-node*(8) has lost synced writes, and
-what was written last. It writes nothing. *kv-format*(5) describes the format.
+After a crash or a finding of *kv-fsck*(1), *kv-log* shows whether the commit log of a stopped *kv-node*(8) has lost synced
+writes, and what was written last. It writes nothing. *kv-format*(5) describes the format.
 
 _DIR_ is the kv-node's directory (the _node_ subdirectory of a member), or a copy of it. *kv-log* reads all segments, oldest first, and checks
-them against each other and against the metadata. It refuses the directory if the kv-node is running.
+them against each other and against the metadata. It refuses a running kv-node's directory.
 
 _FILE_ is one segment, _NNNNNN.log_. Do not rename it, because its checksums depend on its number. It is checked alone, so a
 missing segment or a truncated end goes unnoticed. If its header is damaged, use *--meta* to read the records.
@@ -27,7 +27,7 @@ By default, *kv-log* prints a line for each segment, whose last field is one of 
 	No action is needed. Only zeros follow the last record, or old data if the file is reused. A file that holds only old data has no records.
 
 *torn*
-	No action is needed. An incomplete write follows the last record, and the next start skips it. A note gives the details:
+	No action is needed. The next start skips the incomplete write after the last record. A note says which case it is:
 
 	- "a torn tail, which nobody was promised": a crash interrupted the write, and it was never acknowledged.
 	- "a torn tail, or damage to what is flushed and not read again": the end may be damaged, but its operations are already in SSTables.
@@ -40,8 +40,8 @@ By default, *kv-log* prints a line for each segment, whose last field is one of 
 
 	Check the disk, and follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the segment.
 
-A note that ends in "torn, or damaged" reports a bad header or bad padding that is not known to have been synced. It does not count as corruption.
-Findings and notes go to stderr, except with *--verify*.
+A note that ends in "torn, or damaged" reports a bad header or padding that is not known to have been synced, and does not count
+as corruption. Findings and notes go to stderr, except with *--verify*.
 
 # OUTPUT
 
@@ -78,7 +78,7 @@ A segment's line has FILE, BYTES, RECORDS, OPERATIONS, the FIRST and LAST sequen
 	Take the salt, and the position up to which the log was synced, from this _meta.sqlite_. It must be from the same directory as the segments.
 
 *--json*
-	Print JSON Lines, with an object in place of each line. Every object but the summary has _file_. The other fields are:
+	Print each line as a JSON object. Every object but the summary has _file_. The other fields are:
 
 	- Segment: _bytes_, _records_, _operations_, _first_, _last_, _end\_offset_, _end_, and if it has a valid header, _version_, _salt_ (a string) and _recycled_.
 	- Record: _offset_, _kind_, _first_, _operations_, _durable_, _bytes_.

@@ -24,10 +24,10 @@ kv-member - add, remove and replace members while the cluster serves
 
 # DESCRIPTION
 
-kv-member changes the members of a cluster. It first prints a plan: how many replicas (_copies_) move, their estimated size and
-time, and how many each member has before and after. It counts only replicas that a keyspace uses. After you confirm, the voters
-agree on the change, and the replicas move in the background while reads and writes continue. If another change has made the plan
-unsafe meanwhile, nothing is changed (exit 2). The voters get *--timeout* plus a millisecond for each partition.
+Before a change, kv-member prints a plan: how many replicas (_copies_) move, their estimated size and time, and how many each
+member has before and after. It counts only replicas that a keyspace uses. After you confirm, the voters agree on the change, and
+the replicas move in the background while reads and writes continue. If another change has made the plan unsafe meanwhile, nothing
+is changed (exit 2). The voters get *--timeout* plus a millisecond for each partition.
 
 Like every command that changes the cluster map, kv-member returns when all daemons of all running members have the change. After
 *--timeout* it names those that lack it on stderr, and still exits 0, because they get it when they return. It asks each member's
@@ -63,8 +63,8 @@ firewall blocks one.
 
 *dead* _N_
 	Declares that the member will never return. A dead member counts towards no quorum, and its replicas are rebuilt from the
-	others. If its daemons run again, they serve nothing once they have the new map. Make sure that the machine is off: while it
-	is merely cut off, it still serves requests with R = 1 or W = 1 through its own coordinator.
+	others. If its daemons run again, they serve nothing once they have the new map. Make sure that the machine is off: if it is
+	merely cut off, its coordinator still serves requests with R = 1 or W = 1.
 
 	Data that only this member had is lost, such as puts with W = 1. If a keyspace has N = 1, or the other replica is refilling or
 	does not count for cp keys yet, you must give *--last-copies*. If W replicas of a partition would be dead, the plan warns that
@@ -100,15 +100,15 @@ file in *KV_KEY_FILE*.
 
 # RECOVERY
 
-Both actions override a safety check. They print what is at risk and ask first. *kv-status*(1) says when one is needed.
+Both actions override a safety check, so they print the risk and ask first. *kv-status*(1) says when one is needed.
 
 *accept-loss* ends the refill of partitions that have lost too many replicas (*kv-consistency*(7), *Known losses*). It lists the
 partitions and keyspaces, merges what their replicas hold, and waits until the result counts as whole. It gives up the keys that
 all replicas lack, and those of damaged blocks that no replica can read. Every member that holds such a replica must run with a
 confirmed start, or be declared dead.
 
-Your consent covers only the loss that was shown. The command fails if another replica of these partitions loses data, or the
-kv-node of a shown replica restarts, before it ends. Run it again in that case.
+Your consent covers only the loss that was shown. If another replica of these partitions loses data meanwhile, or a shown
+replica's kv-node restarts, the command fails; run it again.
 
 If a member has run without its volume, the volume counts as old when it returns, even if it has the only data. Stop the member,
 mount the volume, start the member, and run *accept-loss*, which adopts the old directory where no whole replica is left. Writes
@@ -121,8 +121,8 @@ may return old values. If an absent voter has a newer cluster map, that voter mu
 member counts already, if a majority of the voters runs, or if another member has a newer map. An empty directory still has to
 refill.
 
-Vouching does not replace lost members. Requests that need more replicas than are running still fail, and the cluster map cannot
-change. To get new voters, use *kv-recover*(1).
+After vouching, requests that need more replicas than are running still fail, and the cluster map cannot change. To get new
+voters, use *kv-recover*(1).
 
 # MIXED VERSIONS
 
@@ -223,8 +223,6 @@ the new owner repairs damaged data.
 	stdout cannot be written.
 
 # EXAMPLES
-
-A fourth member joins:
 
 ```
 $ kv-member add 4=ipc:///run/kv/4/gossip --yes --wait

@@ -10,9 +10,8 @@ kv-merge - merge the siblings of a key with a Unix filter
 
 # DESCRIPTION
 
-Concurrent writes can leave a key with several values, called *siblings*. *kv-merge* passes them to the shell command _CMD_, and
-replaces exactly those siblings with its output, byte for byte. Empty output is stored as an empty value. _CMD_ does not run if the
-key has only one value.
+*kv-merge* passes a key's concurrent values, its *siblings*, to the shell command _CMD_, and replaces exactly those with its
+output, byte for byte, even if that is empty. _CMD_ does not run if the key has only one value.
 
 _CMD_ reads the values from stdin. A missing final newline is added to each, so that filters such as *jq -s* and *sort -u* can tell
 them apart. Use *--files* for binary values.
@@ -20,7 +19,7 @@ them apart. Use *--files* for binary values.
 If another client writes the key meanwhile, *kv-merge* merges again, up to ten times in all. _CMD_ should therefore give the same
 result whether it merges values in steps or all at once.
 
-The merged value gets the latest expiry time of the siblings. It never expires if one of them has none.
+The merged value gets the siblings' latest expiry time, or none if one of them has none.
 
 # OPTIONS
 

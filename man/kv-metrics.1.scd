@@ -10,10 +10,8 @@ kv-metrics - print the metrics of the cluster for Prometheus
 
 # DESCRIPTION
 
-kv-metrics asks all members for their status, and prints the metrics of the whole cluster in Prometheus's text format, each with
-its type and help text. It needs the role _read_.
-
-_/usr/share/doc/kv/metrics.md_ lists every metric with its type, unit, labels and meaning. Released names do not change.
+kv-metrics asks all members, and prints the whole cluster's metrics in Prometheus's text format. It needs the role _read_.
+_/usr/share/doc/kv/metrics.md_ describes every metric. Released names do not change.
 
 The first run may lack the sizes of some keyspaces, which are counted only on demand.
 

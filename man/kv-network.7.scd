@@ -6,7 +6,7 @@ kv-network - routing, host names, broken connections, slow links and floods
 
 # DESCRIPTION
 
-This page describes how kv behaves over TCP. *kv-security*(7) describes keys, and *kv-protocol*(7) the messages.
+This page covers kv over TCP. *kv-security*(7) describes keys, and *kv-protocol*(7) the messages.
 
 # ROUTING
 
@@ -19,17 +19,16 @@ Routing is on if the endpoints come from a settings file, and off if they come f
 _client.routing_ or *KV_ROUTING* overrides that. The metrics _kv\_coordinator\_gets_ and _kv\_coordinator\_puts_ show where the
 requests arrive.
 
-*Learning.* A gateway asks for the ring at its start, and other clients after 32 requests or a second of activity. They ask again
-when the cluster map changes. No request waits for that, and an outdated route only costs a further hop.
+*Learning.* A gateway asks for the ring at its start, other clients after 32 requests or a second of activity, and all again when
+the cluster map changes. No request waits for that, and an outdated route only costs a further hop.
 
 *Connections.* A client uses a coordinator from the cluster map only after it has answered as the expected member, so a client
 behind a tunnel or firewall keeps to those that it can reach. It connects to each member for whose keys it makes 32 requests a
 second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two random ones. It leaves
 a member that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
 
-*Choice.* A frame costs far more than a request in it, so a client with a light load uses few coordinators. It prefers a replica
-on its own host, and otherwise picks among the key's replicas by a random, weighted ranking. Busy clients change that ranking
-until the coordinators report even loads.
+*Choice.* A client with a light load uses few coordinators, because batches are cheaper. It prefers a replica on its own host, and
+otherwise picks among the key's replicas by a random, weighted ranking, which busy clients adjust until the loads are even.
 
 Some requests go to the key's first replica instead: transactions, contended cp puts, puts in an lww keyspace or from a client
 with few in flight, requests with their own R or W, and those whose quorums need not overlap. In an ap keyspace, a replica on the
@@ -51,9 +50,8 @@ serves it, that keyspace's requests stay there until they fail or the client res
 put of its client only after a request for the same keyspace has failed in the put's data centre, or after no coordinator there
 has answered. If such requests should rather fail, list only one data centre.
 
-*Idle clients.* A connection that ends while no request waits for it does not count as a failure. The next request connects again,
-so a client that was idle during a rolling restart keeps its data centre. If all its connections there have ended, a request waits
-for new ones before it goes to another data centre. That takes at most 1.6 seconds.
+*Idle clients.* The end of an idle connection is not a failure, so a client that was idle during a rolling restart keeps its data
+centre. If all its connections there have ended, a request waits up to 1.6 seconds for new ones before it goes elsewhere.
 
 *Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
 answers again (but see *BAD LINKS*). Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
@@ -62,9 +60,9 @@ stored it.
 
 # WITHIN A MEMBER
 
-Although their endpoints are TCP, a member's daemons talk to each other over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*),
-authenticated by the cluster's key. They use TCP if they do not share their network and pid namespaces, or if one is older than
-0.5.0. A daemon whose socket's name is taken logs _no\_unix\_socket_.
+Despite their TCP endpoints, a member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by
+the cluster's key. They use TCP if they do not share their network and pid namespaces, or if one is older than 0.5.0. A daemon
+whose socket's name is taken logs _no\_unix\_socket_.
 
 # ADDRESSES AND NAMES
 
@@ -78,15 +76,15 @@ on all interfaces instead in two cases:
 - The name resolves to 127.0.1.1, as Debian and Ubuntu arrange in _/etc/hosts_. To listen on one interface only, put the host's
   real address there.
 
-The second case is logged as _name\_is\_loopback_, and is harmless. For any other loopback address, that event means that no other
-host can connect, so correct the name.
+The second case is logged as _name\_is\_loopback_, and is harmless. With any other loopback address, that event means that no
+other host can connect; correct the name.
 
 If the name is unknown, or a literal address is on no interface, the daemon logs it and exits 3. systemd restarts it every second,
 so an address may appear late, as with DHCP or a VPN.
 
 *Connecting.* A daemon resolves its peers' names every ten seconds, or every second while one is unreachable, and tries each
-address for up to three seconds. A command tries the addresses in random order, a tenth of a second apart and beginning with the
-resolver's preferred family, and takes the first that answers. It needs *getent*(1), and waits for it up to its timeout.
+address for up to three seconds. A command tries the addresses in random order, the resolver's preferred family first, and takes
+the first that answers. It needs *getent*(1), and waits for it up to its timeout.
 
 *One name for several members.* A client's endpoint may be a name with the addresses of all members of a data centre, if their
 coordinators use the same port. Commands then spread over those members, and skip any that is dead or frozen. A long-running
@@ -99,8 +97,8 @@ it, because its coordinator then refuses requests. A member's own endpoints need
 TCP probes an idle connection every two seconds. A connection is closed if the other host has acknowledged nothing for ten
 seconds, or its program has read nothing for that long while the buffers are full. Members notice a failure sooner, by gossip.
 
-A daemon connects again about ten times a second, whatever has ended the connection. Round trips may take up to two seconds. Give
-commands a timeout of at least twelve round trips.
+A daemon reconnects about ten times a second. Round trips may take up to two seconds. Give commands a timeout of at least twelve
+round trips.
 
 # BAD LINKS
 
@@ -120,24 +118,23 @@ Beyond that, a command that makes a single request cannot know of a bad link, an
 
 # SLOW LINKS
 
-Timeouts apply only to silent peers. While a connection is transferring a long message, nothing that waits for it times out or is
-resent. This holds for clients' requests, repair, hints, moves and changes of the cluster map. Only a put that travels for
-more than 50 seconds and a quarter of its timeout is refused as too old, and sent again with more time. So is one that travels for
-a sixth of its timeout, if its key's replicas differ, or if they cannot rule out that it was retried meanwhile. They cannot if W replicas and
-fallbacks, or one with a local quorum, are down, have just restarted or moved, or have overwritten 200,000 values since. A longer *--timeout* avoids both.
+Timeouts apply only to silent peers. While a connection is transferring a long message, no request, repair, hint, move or change
+of the cluster map that waits for it times out or is resent. Only a put that travels for more than 50 seconds and a quarter of its
+timeout is refused as too old, and sent again with more time. So is one that travels for a sixth of its timeout, if its key's
+replicas differ, or if they cannot rule out that it was retried meanwhile. They cannot if W replicas and fallbacks, or one with a
+local quorum, are down, have just restarted or moved, or have overwritten 200,000 values since. A longer *--timeout* avoids both.
 
 A command can therefore take longer than its *--timeout*. It fails a few seconds after the transfer has stopped, and waits at most
 an hour for one request. Use *timeout*(1) for a hard limit.
 
-A command divides its timeout into *tries*, of a third each. A put must reach its first replica within one try. If that replica is
-behind a slow link from the coordinator, the command sends the put again with more time, up to three times. A longer *--timeout*
-avoids this.
+A put must reach its first replica within one *try*, a third of the timeout. If that replica is behind a slow link from the
+coordinator, the command resends the put with more time, up to three times. A longer *--timeout* avoids this.
 
-Repair adapts its pages to the link, so that each takes at most about two seconds.
+Repair sizes its pages to take at most about two seconds.
 
 # FLOODS
 
-A daemon reads its connections in turn, one frame each. It limits the messages that wait:
+A daemon reads its connections in turn, and limits the messages that wait:
 
 [[ *Waiting*
 :[ *kv-coordinator*

@@ -11,7 +11,7 @@ kv-node - store a member's share of the data
 # DESCRIPTION
 
 kv-node stores its member's replicas, and the hints that the member keeps for others, in a commit log, memtables and SSTables. It
-acknowledges a write only after it has synced the log. Writes that arrive during a sync share the next one.
+acknowledges a write only after it has synced the log.
 
 kv-node serves no data until it has a cluster map, while it is displaced (*kv-gossip*(8)), or after it has learned that its member
 was declared dead. A restart never goes back to an older map.
@@ -45,55 +45,51 @@ write, it also merges small tables. *kv-wait --idle* waits for that.
 # FULL DISK
 
 With less than 16 MiB free, beyond what flushes and locks still need, kv-node refuses new values. Gets, deletes and expiry still
-work, also after a restart, because it releases its file _reserve_. Writes resume by themselves at 32 MiB. For remedies, see "A
-disk is full" in _/usr/share/doc/kv/troubleshooting.md_. Never delete files in the member's directory. An old value whose
-replacement the member has refused stays until that replacement expires, is deleted, or fits.
+work, also after a restart, because it releases its file _reserve_. Writes resume by themselves at 32 MiB. For remedies, see the
+recipe "A disk is full". Never delete files in the member's directory. An old value whose replacement the member has refused stays
+until that replacement expires, is deleted, or fits.
 
 A transaction rewrites each value that it locks. The old and new values of all locks must therefore fit into a quarter of the
 space for values. A full disk allows at most 1 MiB of old values, and no new ones. Members before 0.6.0 do not check this.
 
 If another program takes the reserve, 16 log segments of 256 KiB remain. Each serves one start or about a thousand deletes, and no
-write over 128 KiB. Up to 2 MiB of them serve to rewrite the tables of a dropped keyspace. When all are used, deletes need 4 MiB
-of free space; at 8 MiB the segments are replaced.
+write over 128 KiB. Dropping a keyspace may use half of them. When all are used, deletes need 4 MiB of free space; at 8 MiB the
+segments are replaced.
 
 ZFS cannot reserve these segments, and a snapshot keeps the space of _reserve_ from returning. On btrfs and other copy-on-write
 file systems, a full disk can also cause a *FAILED SYNC*.
 
 # FAILED SYNC
 
-After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted. It
-does not retry, because the kernel may have discarded the data. Gets still work. If kv-node only lacked a file descriptor to open
-a segment, it does retry, and needs no restart.
+After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted. Gets
+still work. If kv-node only lacked a file descriptor to open a segment, it retries, and needs no restart.
 
 *What to do:* check the disk, and then restart kv-node. If the disk is broken, replace it and start with an empty directory.
 
 # DAMAGED DATA
 
-Every block has a checksum, so damage never appears as an old value or a missing key (*kv-consistency*(7)).
-
-A damaged block makes only its own keys unreadable at this member. kv-node logs _partition\_unreadable_, refuses writes to those
-keys, and keeps serving all others. *kv-repair*(8) restores them if another replica can read that range, and kv-node then logs
-_partition\_mended_. Until then, the damaged table and those in its key range cannot be compacted. If it was just flushed, neither
-can any newer table.
+Every block has a checksum. A damaged block makes only its own keys unreadable at this member. kv-node logs
+_partition\_unreadable_, refuses writes to those keys, and keeps serving all others. *kv-repair*(8) restores them if another
+replica can read that range, and kv-node then logs _partition\_mended_. Until then, the damaged table and those in its key range
+cannot be compacted. If it was just flushed, neither can any newer table.
 
 *What to do:* usually nothing; *kv-wait --settled* returns when the replica is repaired. If kv-node logs _partition\_not\_mended_
-or exits with 6, the damage is in hints or in data that a start needs. Then, or if *kv-status*(1) reports a loss, follow "Data is
-corrupt" in _/usr/share/doc/kv/troubleshooting.md_. Keep the directory if there are no other replicas.
+or exits with 6, the damage is in hints or in data that a start needs. Then, or if *kv-status*(1) reports a loss, follow the
+recipe "Data is corrupt". Keep the directory if there are no other replicas.
 
 To find damage that no client reads, kv-node reads one partition every 30 minutes (256 partitions take five days), and all of them
 after any damage. *kv-repair-now --verify* starts that at once.
 
 # STARTS AND REFILLS
 
-The voters check each start of a kv-node for an empty or old directory (*kv-consistency*(7), *Empty and old directories*). Until
-they have confirmed it, no strict or cp request, move, purge or refill relies on the member.
+The voters check each start for an empty or old directory (*kv-consistency*(7), *Empty and old directories*). Until they have
+confirmed it, no strict or cp request, move, purge or refill relies on the member.
 
 If a voter knows a start that the directory lacks, kv-node logs _data\_lost_, and all its replicas in the current cluster map are
 *refilling*. A refilling replica takes writes, but does not count for strict gets, and mints a sloppy put only if no other replica
 can. *kv-repair*(8) says when a refill ends.
 
-You should wait with *kv-wait --settled*, and do not stop other members meanwhile. If too many replicas or voters are lost, see
-*RECOVERY* in *kv-member*(1).
+Stop no other member until *kv-wait --settled* returns. If too many replicas or voters are lost, see *RECOVERY* in *kv-member*(1).
 
 If the directory is removed or moved while kv-node runs, it exits with 8.
 
@@ -102,8 +98,8 @@ If the directory is removed or moved while kv-node runs, it exits with 8.
 When flushes and compactions fall behind, kv-node delays each write by up to 10 ms. If that is not enough, writes wait, and one
 whose time runs out is answered _late_. *kv-status --json* counts both, as _delays_ and _waits_.
 
-So that syncs of the log do not wait, compactions and the removal of large tables are throttled, unless they fall behind. Removals
-are not throttled if disk space is short.
+To keep log syncs fast, compactions and the removal of large tables are throttled, unless they fall behind or, for removals, disk
+space is short.
 
 Gets read the disk through io\_uring. They use threads instead if the kernel forbids that (_/proc/sys/kernel/io\_uring\_disabled_,
 or a system call filter) or kv was built without liburing.
@@ -124,9 +120,8 @@ such values, but at most by half.
 |  block cache
 :  Whatever the other two leave. It shrinks when the process nears its limit.
 
-Filters take 1.25 bytes for each key, and indexes about 48 bytes for each block, which has 4 to 16 KiB before compression.
-_/usr/share/doc/kv/sizing.md_ says how much memory keeps gets fast, and *kv-status --json* shows the parts under _storage_,
-_memory_.
+_/usr/share/doc/kv/sizing.md_ says how much memory the filters and indexes need, and *kv-status --json* shows the parts under
+_storage_, _memory_.
 
 The limit can be exceeded in three cases:
 
@@ -145,8 +140,7 @@ kv-node raises its limit of open files to the hard limit; the systemd units allo
 ; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
-	kv-node refuses writes, so that coordinators use other replicas, syncs the log (for at most 20 seconds), records that the stop
-	was clean, and exits 0.
+	kv-node refuses writes, syncs the log for at most 20 seconds, records a clean stop, and exits 0.
 
 *SIGKILL*
 	This is safe at any moment. The next start replays the log, which has every acknowledged write.
@@ -196,7 +190,7 @@ These events deserve an alert, as do those in *kv-gossip*(8), *ADDRESSES*:
 ; include daemon-environment
 
 *KV_NODE_MEMORY*, *KV_NODE_COMPRESSION*
-	Override *node.memory* and *node.compression* of kv.toml.
+	Override *node.memory* and *node.compression*.
 
 # FILES
 

@@ -138,7 +138,7 @@ every member that is not dead has reported it.
 # RULES FOR A CLIENT
 
 *Ids*
-	Give each request on a connection a different _id_. The response repeats it.
+	Give each request on a connection a different _id_, which the response repeats.
 
 *Timeouts*
 	_time\_left_ is how long the client will wait. It must be positive, and is capped at an hour. The coordinator responds within
@@ -646,10 +646,9 @@ Two kv-gossips of different clusters send each other *other-cluster*, with the f
 
 # MESSAGES BETWEEN DAEMONS
 
-Clients do not need these messages, which are listed to help with reading traces. The headers in libkv/protocol/messages document
-their fields. Unless another type is given, _id_, _epoch_ and _round_ are u64, _keyspace_ is u32, _key_ is bytes, and _time\_left_
-is a duration. A _moment_ is [run u64, at duration]: a random id of a kv-node's process (0 for none), and the time since it
-started.
+Clients do not need these messages; they help with reading traces. The headers in libkv/protocol/messages document their fields.
+Unless another type is given, _id_, _epoch_ and _round_ are u64, _keyspace_ is u32, _key_ is bytes, and _time\_left_ is a
+duration. A _moment_ is [run u64, at duration]: a random id of a kv-node's process (0 for none), and the time since it started.
 
 _epoch_ is that of the sender's map. A kv-node answers _stale\_epoch_ if the partition has changed since, and waits for the map if
 the epoch is newer than its own.
@@ -957,15 +956,6 @@ class Client:
         if answer != 0:
             raise RuntimeError(f"answer {answer}: {detail.decode()}")
         return context
-```
-
-It is used like this:
-
-```
-kv = Client("ipc:///run/kv/1/coordinator.sock")
-kv.put(b"cart:7", b"milk")
-values, context = kv.get(b"cart:7")
-kv.put(b"cart:7", values[0] + b" bread", context)
 ```
 
 # SEE ALSO

@@ -34,12 +34,12 @@ live, use *kv-update --ttl*.
 With *-0*, *--tsv*, *--jsonl* or *--csv*, *kv-put* stores all records on stdin, in parallel batches and in bounded memory.
 Records with the same key are stored in input order, so the last one wins.
 
-A record that fails does not stop the others. The first ten failures are reported on stderr by line number, and *--rejects*
-saves all of them. If the keyspace does not exist, *kv-put* stops, and *--rejects* gets the whole input. A final line on stderr
-counts the records that were read, stored and rejected.
+A record that fails does not stop the others. The first ten failures are reported on stderr by line number, and *--rejects* saves
+all. If the keyspace does not exist, *kv-put* stops, and *--rejects* gets the whole input. A final line on stderr counts the
+records that were read, stored and rejected.
 
-Up to 2,048 records or 8 MiB are in flight. Replicas must read each value that is replaced or deleted, so records can time out
-when many large values suddenly follow small ones. In that case, raise *--timeout*.
+Up to 2,048 records or 8 MiB are in flight. Replicas must read each value that is replaced or deleted, so raise *--timeout* if
+records time out when many large values suddenly follow small ones.
 
 # OPTIONS
 
@@ -50,7 +50,7 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 	Store the contents of _FILE_.
 
 *-0*, *--null*, *--tsv*, *--jsonl*
-	Read records from stdin in this format. See *FORMATS*.
+	Read records from stdin; see *FORMATS*.
 
 *--csv*
 	Read a spreadsheet's rows from stdin. See *CSV*. The next eight options need *--csv*, except as *--key-column* says.
@@ -68,10 +68,10 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 	No other field has a meaning then. *--key-prefix* works, too, and *--value-column* chooses a field as the value.
 
 *--key-prefix* _P_
-	Put _P_ in front of each key. A row whose key cell is empty is still rejected.
+	Put _P_ before each key. A row with an empty key cell is still rejected.
 
 *--value-column* _COLUMN_
-	Take the values from this column, and ignore the remaining columns.
+	Take the values from this column, and ignore the others.
 
 *--encoding* _NAME_
 	The input is _utf-8_ (the default), _windows-1252_ or _iso-8859-1_, unless it has a byte-order mark. It is stored as UTF-8.
@@ -83,8 +83,8 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 	Keep all spaces, and do not take a row of several cells for a title or a further header.
 
 *--ttl* _DURATION_
-	Make each value expire after this time, such as _30m_ or _7d_, up to _36500d_. The default is the keyspace's time to live,
-	if any. A value never inherits the expiry of the one that it replaces.
+	Make each value expire after this time, such as _30m_, up to _36500d_. The default is the keyspace's time to live, if any. A
+	value never inherits the expiry of the one that it replaces.
 
 *--keep-expiry*
 	With *--jsonl*: make each value expire at its record's _expiry_, a UTC time such as _"2027-01-31T12:00:00Z"_ that overrides
@@ -149,7 +149,7 @@ when many large values suddenly follow small ones. In that case, raise *--timeou
 *kv-get --to* writes the files back. Directories are stored recursively, and an empty one becomes a key that ends in a slash,
 with an empty value. Names may contain any bytes. Symbolic links are followed. Modes, owners and times are not stored.
 
-A file that cannot be read or stored, for example because of the *LIMITS*, is reported and skipped, and the exit code is not 0.
+A file that cannot be read or stored is reported and skipped, and the exit code is not 0.
 
 # FORMATS
 
@@ -267,12 +267,6 @@ members and the commands. A put is refused if it would grow a key beyond 100 sib
 
 # EXAMPLES
 
-Store a value that expires:
-
-```
-$ kv-put --ttl 30m --value "$token" session:9
-```
-
 Load a file, show why any records failed, and retry them:
 
 ```
@@ -289,13 +283,7 @@ $ kv-get user:7
 {"name":"Ada","city":"London"}
 ```
 
-Claim a unique name in a linearizable keyspace. For a lock, use *kv-lock*(1).
-
-```
-$ kv-put --if-absent user:ada "$id"; [ $? = 5 ] && echo "the name is taken"
-```
-
-Store a directory tree, and extract it again:
+Store a directory tree, and extract it:
 
 ```
 $ kv-put --files site

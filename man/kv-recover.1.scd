@@ -12,9 +12,8 @@ kv-recover - recover a stopped cluster that has lost its voters, has moved, or i
 
 # DESCRIPTION
 
-A change of the cluster map normally needs a majority of the voters. *kv-recover* writes a new map into the directories of
-stopped members without a vote. It changes no keys or values. While a majority of the voters can still agree, use
-*kv-member*(1) instead.
+*kv-recover* writes a new cluster map into the directories of stopped members, without a vote. It changes no keys or values. While
+a majority of the voters can still agree, use *kv-member*(1) instead.
 
 Stop all daemons of all members, and give each member's kv.toml the endpoints that it is to have. Then take three steps:
 
@@ -86,7 +85,7 @@ All of these but *--help* and *--version* are for *plan*.
 	Print the plan, and write nothing.
 
 *--yes*
-	Do not ask. This is needed where there is no terminal.
+	Do not ask. This is required without a terminal.
 
 *--json*
 	Print the plan as one JSON object: _cluster_ and _epoch_ (of the map that it starts from), _new\_cluster_, and the arrays of
@@ -100,7 +99,7 @@ All of these but *--help* and *--version* are for *plan*.
 	Done. *apply* also exits 0 for a member that has the recovery already.
 
 *1*
-	The question was not answered with yes.
+	You did not confirm.
 
 *2*
 	Bad usage or settings; a daemon still runs; the plan or the recovery was refused. The message says what to do instead.

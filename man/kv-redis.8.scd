@@ -12,24 +12,21 @@ kv-redis - let Redis clients use a kv cluster
 
 kv-redis is a *gateway*: it accepts the Redis protocol (RESP2, RESP3 and inline commands), and carries out each command as a
 client of a kv cluster. It has strings, hashes, sets, sorted sets, lists, expiry, transactions and Lua scripts, with the replies
-of Redis 7.0. It is made for sessions, caches, locks and rate limits. It is not a job queue or message broker.
+of Redis 7.0. It suits sessions, caches, locks and rate limits, but is not a job queue or message broker.
 
-It keeps no data, so any number of gateways may serve the same keys. Run one on each host of the application. When a coordinator
-fails, the gateway switches to another, and the application's connections stay open.
+It keeps no data, so any number of gateways may serve the same keys. When a coordinator fails, the gateway switches to another,
+and the application's connections stay open.
 
 Each Redis database is a cp keyspace, which has no default time to live unless it is a cache (see *CACHES*). Every command on one
 key is therefore linearizable, also across gateways, and a write is acknowledged only when a majority of the key's replicas has
-synced it. *kv-get*(1) and *kv-put*(1) see the same strings and expiry times; *kv-format*(5), REDIS VALUES, describes how the
-other types are stored.
-
-_/usr/share/doc/kv/applications.md_ has the set-up, and settings for web frameworks.
+synced it. *kv-get*(1) and *kv-put*(1) see the same strings and expiry times; *kv-format*(5), REDIS VALUES, describes the other
+types. _/usr/share/doc/kv/applications.md_ has the set-up, and settings for web frameworks.
 
 # SETTINGS
 
 kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints:
-the role and keyspaces of that client apply to everyone who uses the gateway. By default it listens on 127.0.0.1:6379 without a
-password, and serves the keyspace _redis_ as database 0. See also GATEWAYS in
-*kv-security*(7).
+that client's role and keyspaces apply to all users of the gateway. By default it listens on 127.0.0.1:6379 without a password,
+and serves the keyspace _redis_ as database 0. See also GATEWAYS in *kv-security*(7).
 
 The gateway notices a change of a keyspace's kind, default time to live or transactions within two seconds.
 
@@ -83,11 +80,11 @@ have no effect. Any other command gets an error, and the connection stays open. 
 streams, pub/sub or keyspace notifications, no bit operations, HyperLogLogs, geo commands, expiry of fields, functions, ACLs or
 client-side caching, and no MOVE, SORT, LCS, RANDOMKEY, OBJECT, DUMP or WAIT.
 
-A hash, set, sorted set or list is stored as one value. Each command reads all of it, and each change rewrites all of it, so its
-commands get slower as it grows. A command that would make it exceed the limit of a value fails, and changes nothing. Up to an
-eighth of _redis.memory_ caches large collections. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the
-order of their members' bytes. A score of -0 is returned as 0. Scores have up to 17 digits, as in Redis 7.0, so 0.1 is
-returned as 0.10000000000000001.
+A hash, set, sorted set or list is stored as one value. Each command reads it whole, and each change rewrites it, so they get
+slower as it grows. A command that would make it exceed the limit of a value fails, and changes nothing. Up to an eighth of
+_redis.memory_ caches large collections. HSCAN, SSCAN and ZSCAN return all matches in one page. Sets are listed in the order of
+their members' bytes. A score of -0 is returned as 0. Scores have up to 17 digits, as in Redis 7.0, so 0.1 is returned as
+0.10000000000000001.
 
 # ATOMICITY
 
@@ -109,13 +106,12 @@ Another client can then see some keys changed before the others, and a failure c
 counts this, and logs _not\_atomic_. _redis.atomic\_multi = false_ always runs them in this way, which is faster. A MULTI that
 follows a WATCH, or has a script on several keys or a command such as RENAME, is never split: it is atomic, or fails.
 
-MGET, DEL, UNLINK, EXISTS and TOUCH are atomic only for each key, because libraries use them for bulk work. _redis.always\_atomic_
-makes them and every MSET and MULTI a transaction, and refuses those that cannot be one.
+MGET, DEL, UNLINK, EXISTS and TOUCH are atomic only for each key. _redis.always\_atomic_ makes them and every MSET and MULTI a
+transaction, and refuses those that cannot be one.
 
-A script that fails on the size limit of a key or value changes nothing, because applications do not expect that error. Neither
-does a MULTI that is atomic on several keys: EXEC replies with that error for each command, or with EXECABORT if the command was
-refused when it was queued. Any other MULTI can have the error among its replies, and its remaining commands have then taken
-effect.
+A script that fails on the size limit of a key or value changes nothing. Neither does a MULTI that is atomic on several keys: EXEC
+replies with that error for each command, or with EXECABORT if the command was refused when it was queued. Any other MULTI can
+have the error among its replies, and its remaining commands have then taken effect.
 
 A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. AUTH, HELLO and the
 commands on whole databases are not allowed between MULTI and EXEC. SELECT is allowed there only for the database that is already
@@ -137,22 +133,19 @@ _KEYS[i]_ or as a variable that is set to nothing else.
 SCAN examines at least 100 keys for a page, if that many remain, even with a lower COUNT. MATCH and TYPE then filter the page. If
 a pattern begins with literal text, as _session:\*_ does, only keys with that prefix are read.
 
-A cursor is valid on every connection to the gateway that returned it. The gateway keeps the newest 16 MiB of cursors in memory. A
-cursor that is older, or that comes from another gateway or from before a restart, gets an error; start again with 0.
+A cursor is valid on every connection to the gateway that returned it. The gateway keeps the newest 16 MiB of cursors. An older
+one, or one from another gateway or from before a restart, gets an error; start again with 0.
 
 KEYS, DBSIZE, FLUSHDB and FLUSHALL go through the keys page by page, so they are slow in a large database and are not atomic.
 ASYNC has no effect.
 
 # CACHES
 
-kv never evicts keys, and frameworks such as Rails store entries without an expiry. To bound such a database, give its keyspace a default time to live, and name it in _redis.caches_ at every gateway:
-
-```
-kv-keyspace create cache --kind cp --transactions --ttl 7d
-```
-
-Each key then expires within that time, and a later expiry of its own is cut. TTL still returns -1 for a key to which no client has given an expiry. Keys that were stored before the
-declaration may expire earlier or later, so run FLUSHDB once. Keep sessions, locks and rate limits that must last longer in another database.
+kv never evicts keys, and frameworks such as Rails store entries without an expiry. To bound such a database, give its keyspace a
+default time to live, and name it in _redis.caches_ at every gateway ("A cache" in _applications.md_). Each key then expires
+within that time, and a later expiry of its own is cut. TTL still returns -1 for a key to which no client has given an expiry.
+Keys from before the declaration may expire earlier or later, so run FLUSHDB once. Keep sessions, locks and rate limits that must
+last longer in another database.
 
 To make a cache of a database that is in use, first name it in _redis.caches_ and restart all gateways, and then set the time to live. Leave caches out of backups (*kv-backup --exclude*), because a restored
 cache lacks all later invalidations.
@@ -181,11 +174,9 @@ slower: they look absent until the gateway has read them and runs the script aga
 one run for each.
 
 A script that exceeds the limits of a transaction fails, and changes nothing; but see *CACHES*. Values that it deletes or replaces
-unread do not count. If _pcall(redis.call, ...)_ on an undeclared key exceeds them, only that call fails, which Symfony's cache
-tags rely on.
+unread do not count. If _pcall(redis.call, ...)_ on an undeclared key exceeds them, only that call fails.
 
-In a script, PUBLISH and SPUBLISH do nothing and return 0, so that Redisson can release its locks. Outside scripts they are
-refused.
+In scripts, PUBLISH and SPUBLISH do nothing and return 0; elsewhere they are refused.
 
 The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_, _struct_
 and _bit_, which are adapted to give the results of Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_,
@@ -213,7 +204,7 @@ A script that reaches one of its *LIMITS* is stopped, and its writes are undone.
 writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining scripts
 fail.
 
-Each gateway caches the newest 16 MiB of scripts in memory. For any other script, EVALSHA replies NOSCRIPT.
+Each gateway caches the newest 16 MiB of scripts. For others, EVALSHA replies NOSCRIPT.
 
 # ERRORS
 
@@ -224,8 +215,7 @@ Besides Redis's usual errors, a client can get these:
 	safe to retry.
 
 *UNAVAILABLE*
-	The same, for a command that others follow in a pipeline. Those may have been carried out, so retry only this one. The code
-	differs because go-redis resends a whole pipeline after TRYAGAIN.
+	The same, for a command that others follow in a pipeline. Those may have been carried out, so retry only this one.
 
 *UNKNOWN*
 	The write may or may not have been stored, or only some of several keys were written. The gateway does not repeat it. Read the
@@ -239,9 +229,9 @@ Besides Redis's usual errors, a client can get these:
 	was stored. An MSET that is atomic only for each key answers UNKNOWN if only some of its keys were refused.
 
 *LIMIT*
-	The command has met one of the *LIMITS* that Redis does not have, and a retry would meet it again. Nothing was stored, unless
-	only the reply was too large. phpredis throws an exception for this code, whereas it returns _false_ for ERR. Version 5.3.7
-	still returns _false_ where the reply is an array, as for MGET or SCAN.
+	The command has met one of the *LIMITS* that Redis lacks, and a retry would meet it again. Nothing was stored, unless only the
+	reply was too large. phpredis throws an exception for this code, whereas it returns _false_ for ERR. Version 5.3.7 still
+	returns _false_ where the reply is an array, as for MGET or SCAN.
 
 *MISCONF*
 	The command was not carried out, because its database is missing or unfit, a SELECT has failed, or scripts are turned off. The
@@ -254,8 +244,8 @@ If a MULTI fails as a whole, EXEC repeats the error for each command, because ph
 replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply. After WATCH, so are TRYAGAIN, NOPERM and OOM: nothing was changed
 then, which is how applications read phpredis's _false_.
 
-After a SELECT has failed, commands on keys fail until one succeeds, because some libraries ignore that error and would use the
-wrong database. A SELECT that is refused inside MULTI only aborts that transaction.
+After a SELECT has failed, commands on keys fail until one succeeds. A SELECT that is refused inside MULTI only aborts that
+transaction.
 
 After a WATCH has failed, the next EXEC replies EXECABORT if its transaction uses one of those keys, was pipelined with the WATCH,
 or had watched another key before. Any other transaction runs, so an application must not ignore an error of WATCH.
@@ -270,8 +260,8 @@ first TRYAGAIN or UNKNOWN, and the remaining keys then share it. Commands on one
 in doubt when the oldest times out.
 
 Give the Redis library a socket timeout of at least 10 seconds, or of twice _client.timeout_ if that is more. Otherwise it gives
-up before it learns whether the write was stored. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves
-after a timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
+up before it learns a write's outcome. go-redis, redis-py, ioredis and Lettuce can also resend commands by themselves after a
+timeout or a lost connection, as they do with Redis. Turn that off where a write must not be repeated.
 
 # LIMITS
 
@@ -390,10 +380,10 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 # FILES
 
 _/etc/kv/redis-NAME.toml_
-	The settings that the unit kv-redis@NAME reads. The file holds a secret, so it must belong to the user _kv_ and have mode 600.
+	The settings of the unit kv-redis@NAME. The file holds a secret, so it must belong to the user _kv_ and have mode 600.
 
 _/run/kv-redis-NAME/_
-	The directory in which that unit may create a Unix socket.
+	Where that unit may create a Unix socket.
 
 # EXAMPLES
 

@@ -14,16 +14,17 @@ kv-repair-now - compare the replicas of partitions now, or reclaim disk space no
 *kv-repair-now* makes *kv-repair*(8) compare and repair the replicas at once, and returns when all are proven equal. Use it before
 you stop a member for a long time, or after you have restored files.
 
-Clients can keep writing. If a replica lacks a write that was made meanwhile, it is compared again.
+Clients can keep writing; a replica that lacks such a write is compared again.
 
-A comparison uses Merkle trees, and reads no records where they are equal. It therefore misses a damaged block that nobody has read. *--verify* finds such blocks.
+A comparison reads no records where the Merkle trees are equal, so it misses a damaged block that nobody has read. *--verify*
+finds those.
 
 # RECLAIMING SPACE
 
 *--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has
 each kv-node flush its log and compact its tables. It prints each member's disk use before and after, which includes at least one
-log segment of 4 MiB. Use it if you cannot wait until kv does that by itself (*kv-node*(8), *DISK SPACE*). It always takes all
-keyspaces, so *--keyspace* and *--partition* are refused.
+log segment of 4 MiB. kv also does this by itself, later (*kv-node*(8), *DISK SPACE*). It covers all keyspaces, so *--keyspace*
+and *--partition* are refused.
 
 It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
 If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.
@@ -48,8 +49,8 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 
 *--show*
 	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its
-	kv-repair started. The replicas of a member that does not answer are left out. The columns are MEMBER, PLACEMENT, PARTITION and
-	PROVEN. *kv*(7) defines these terms.
+	kv-repair started. The replicas of a member that does not answer are left out. The columns are MEMBER, PLACEMENT, PARTITION
+	and PROVEN (*kv*(7)).
 
 *--reclaim*
 	See *RECLAIMING SPACE*.

@@ -10,9 +10,9 @@ kv-repair - keep a member's replicas in sync, and lead moves and purges
 
 # DESCRIPTION
 
-kv-repair keeps the replicas of its member in sync with those of the other members. It has no files. If no kv-repair runs, reads
-and writes continue, but hints, moves and purges wait. It does nothing while it is displaced, or once it knows that its member
-was declared dead. _/usr/share/doc/kv/metrics.md_ lists the metrics of its progress.
+kv-repair keeps its member's replicas in sync with the others. It has no files. If no kv-repair runs, reads and writes continue,
+but hints, moves and purges wait. It does nothing while it is displaced, or once it knows that its member was declared dead.
+_/usr/share/doc/kv/metrics.md_ lists the metrics of its progress.
 
 ## Hints
 
@@ -53,12 +53,11 @@ until *kv-member accept-loss*. Damaged replicas of one partition take turns, and
 ## Moves and purges
 
 The kv-repair of the lowest running member leads the moves after members have joined or left (*kv-member*(1)), and raises N
-(*kv-keyspace*(1)). It also looks for due purges every ten seconds (*kv-consistency*(7)). From 16 members on, up to eight share
-the purges.
+(*kv-keyspace*(1)). It also leads the purges (*kv-consistency*(7)). From 16 members on, up to eight share them.
 
 While clients are active, purges work for a fifth of the time. They run continuously if they fall behind, if a third of a member's
-data is dead, if its disk is full, or if a keyspace nears its size limit. They then take processor time from the clients, so that
-dead data stays bounded at any rate of writes.
+data is dead, if its disk is full, or if a keyspace nears its size limit. They then slow the clients, so that dead data stays
+bounded at any write rate.
 
 # OPTIONS
 
@@ -76,7 +75,7 @@ dead data stays bounded at any rate of writes.
 	It stops and exits 0. Unfinished work resumes at the next start.
 
 *SIGKILL*
-	This is safe at any moment, because merging a record twice changes nothing.
+	This is safe at any moment.
 
 ; include daemon-log
 

@@ -24,8 +24,8 @@ Each saved key gets its saved values, including siblings, in place of its curren
 deletes them. *kv-restore* does not ask for confirmation, so try *--dry-run* first. With *--from*, it verifies the files before
 it writes, so a damaged backup changes nothing.
 
-Only keys that differ are written. After an interruption or failure, run the same command again. Memory is bounded. A key that
-fails does not stop the others; the first ten are named on stderr.
+Only keys that differ are written. After an interruption or failure, repeat the command. Memory is bounded. A key that fails does
+not stop the others; the first ten are named on stderr.
 
 A restore is not atomic, and can overwrite or delete a concurrent write. If the saved key has siblings, such a write becomes
 another sibling. An lww keyspace keeps only one sibling, and a cp keyspace refuses the key. Transactions are whole once all keys
@@ -183,13 +183,13 @@ only after a failure, and counts only the keys that differed.
 
 # EXAMPLES
 
-Restore only the missing keys of a dump, and save the position in case of an interruption:
+Restore only a dump's missing keys, and save the position:
 
 ```
 $ kv-restore --keyspace shop --keep-existing --resume position <shop.dump
 ```
 
-_/usr/share/doc/kv/backups.md_ has more recipes, such as restoring into another keyspace.
+_/usr/share/doc/kv/backups.md_ has more recipes.
 
 # SEE ALSO
 

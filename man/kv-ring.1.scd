@@ -10,11 +10,10 @@ kv-ring - show which members own which partitions
 
 # DESCRIPTION
 
-Each partition has N _slots_, one for each replica, and each slot is owned by a member. For each placement that a keyspace uses,
-kv-ring prints a table of the members' shares, and then the partitions.
+Each partition has N _slots_, one for each replica, and a member owns each slot. For each placement that a keyspace uses, kv-ring
+prints a table of the members' shares, and then the partitions.
 
-SLOTS is the number of slots that a member owns, and SHARE is its percentage of all slots. FIRST is the number of partitions in
-which it owns the first slot, whose owner normally mints the puts.
+SLOTS counts a member's slots, and SHARE is their percentage. FIRST counts its first slots, for which it normally mints the puts.
 
 Each row of partitions begins with the number of its first partition. A partition is shown as the owners of its slots, in order:
 

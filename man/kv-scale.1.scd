@@ -21,8 +21,8 @@ its replicas to the others, and becomes a standby.
 Nothing changes during the *--pause* after a change. Nor does it while partitions move, except that the cluster can grow if an
 active member is down.
 
-Run only one kv-scale for each cluster, either as _kv-scale.service_ or from a timer with *--once*.
-_/usr/share/doc/kv/operations.md_ has the recipe "Scale with the load".
+Run only one kv-scale for each cluster, as _kv-scale.service_ or from a timer with *--once*. _/usr/share/doc/kv/operations.md_ has
+the recipe "Scale with the load".
 
 ## What is measured
 

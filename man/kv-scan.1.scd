@@ -18,8 +18,7 @@ user:1  Ada
 user:2  Grace
 ```
 
-The default format is *--tsv*, and *kv-put*(1) can read all *FORMATS*. Records are fetched one page at a time, so memory is
-bounded.
+The default format is *--tsv*, and *kv-put*(1) can read all *FORMATS*. Records are fetched in pages, so memory is bounded.
 
 A scan is not a snapshot: it may or may not show concurrent writes and deletes. It does include every key that exists for the
 whole scan. For that it needs one replica of each partition that has lost no data, and otherwise exits 3.
@@ -54,7 +53,7 @@ exit 2 if a key or value that they need has such a mark. *--keys* without a form
 
 ## Which partitions a scan reads
 
-Each page of an ordered scan searches every partition, so its cost grows with their number. There are two ways to avoid that:
+Each page of an ordered scan searches every partition, which costs more as their number grows. These scans do not:
 
 - A range within one key group (*kv-keyspace*(1)) is read from one partition. With *--group-by /*, that holds for
   *--prefix ann/* and *--from ann/2026 --to ann/2027*, but not for *--prefix ann*, which also matches _anna/1_.
@@ -66,7 +65,7 @@ a queue can skip them with *--from*.
 # OPTIONS
 
 *--prefix* _P_
-	Print only keys that begin with _P_. If you combine *--prefix*, *--from* and *--to*, a key must satisfy all of them.
+	Print only keys that begin with _P_. A key must also satisfy any *--from* and *--to*.
 
 *--from* _A_
 	Print only keys greater than or equal to _A_.
@@ -81,8 +80,8 @@ a queue can skip them with *--from*.
 	Print in descending order. *--from* is still the lower bound.
 
 *--unordered*
-	Print the keys in no particular order, which is faster for a large range. With *--limit*, it is not defined which keys are
-	printed. This option cannot be combined with *--reverse*.
+	Print the keys in no particular order, which is faster for a large range. With *--limit*, it is undefined which keys are
+	printed. This option excludes *--reverse*.
 
 *--segment* _I_/_N_
 	Read only part _I_ of _N_, so that _N_ processes can share a scan. _I_ is from 1 to _N_, and _N_ is at most 65,536. This
@@ -115,7 +114,7 @@ a queue can skip them with *--from*.
 	stores these lines as siblings again.
 
 *-0*, *--null*, *--tsv*, *--jsonl*
-	Print records in this format. See *FORMATS*. With *--keys*, *-0* prints _KEY_ NUL.
+	Print in one of these *FORMATS*. With *--keys*, *-0* prints _KEY_ NUL.
 
 *--csv*
 	Print _KEY_,_VALUE_ for spreadsheets. See *FORMATS*. This option cannot be combined with *--meta*.
@@ -153,8 +152,8 @@ a queue can skip them with *--from*.
 	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. Cells are quoted where *kv-put --csv* needs that
 	to read them back unchanged.
 
-	So that a spreadsheet does not run it as a formula, a cell that begins with =, +, -, @, a tab or a carriage return gets an
-	apostrophe in front, unless it is a plain negative number. Only *kv-put --csv* removes the apostrophe.
+	To prevent formulas in a spreadsheet, a cell that begins with =, +, -, @, a tab or a carriage return gets an apostrophe in
+	front, unless it is a plain negative number. Only *kv-put --csv* removes the apostrophe.
 
 # EXIT STATUS
 

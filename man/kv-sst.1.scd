@@ -15,16 +15,14 @@ kv-sst - inspect and verify SSTables
 Use *kv-sst* to look inside an SSTable, or to verify tables when *kv-fsck*(1) cannot, because the kv-node is running or its metadata is
 damaged. It writes nothing. If a table is damaged, follow *WHAT TO DO* in *kv-fsck*(1). Do not delete the file.
 
-_FILE_ is a table of a *kv-node*(8), named _NNNNNN.sst_. No other file is needed. It is safe to read a running kv-node's tables,
+_FILE_ is a table of a *kv-node*(8), named _NNNNNN.sst_. No other file is needed. A running kv-node's tables are safe to read,
 although a compaction may remove one.
 
-*kv-sst* always reads and verifies the whole file. It checks the checksums, the order of the entries, the hash indexes, the
-filters and the properties, and that every byte belongs to a block or the footer.
+*kv-sst* always verifies the whole file: its checksums, entry order, hash indexes, filters and properties, and that every byte
+belongs to a block or the footer. It reports each finding on stderr with the file and the block's offset, and still prints what it
+can read. Only *kv-fsck*(1) compares tables with the manifest. *kv-format*(5) describes the format.
 
-It reports each finding on stderr with the file and the block's offset, and still prints what it can read. Only *kv-fsck*(1) compares tables with
-the manifest. *kv-format*(5) describes the format.
-
-_DIRECTORY_ is the directory of a stopped kv-node. *kv-sst* lists the tables in its manifest, and does not open or verify them.
+_DIRECTORY_ is the directory of a stopped kv-node. *kv-sst* lists the tables in its manifest without opening them.
 
 # OUTPUT
 
@@ -85,8 +83,8 @@ FILE  LEVEL  BYTES  ENTRIES  REMOVALS  FIRST SEQUENCE  LAST SEQUENCE  FIRST KEY 
 	With *--entries*, add the value as the last field.
 
 *--json*
-	Print JSON Lines, with an object in place of each line. The default output for a _FILE_ is a single object, with a field for each NAME.
-	Every object has _file_. The other fields are:
+	Print each line as a JSON object. The default output for a _FILE_ is a single object, with a field for each NAME. Every object
+	has _file_. The other fields are:
 
 	- Block: _offset_, _part_, _bytes_, _raw\_bytes_, _compression_, _entries_.
 	- Entry: _offset_, _key_, _sequence_, _kind_, _value\_bytes_, and with *--values* also _value_.
@@ -94,8 +92,7 @@ FILE  LEVEL  BYTES  ENTRIES  REMOVALS  FIRST SEQUENCE  LAST SEQUENCE  FIRST KEY 
 	- Finding of *--verify*: _offset_, _what_.
 	- Summary of *--verify*: _findings_, _blocks_, _entries_.
 
-	Bytes that are not UTF-8 are printed in base64, and the field's name then ends in *\_b64*. The salt is a string, because it is too large for
-	the integers of many JSON parsers.
+	Bytes that are not UTF-8 are printed in base64, and the field's name then ends in *\_b64*. The salt is a string.
 
 ; include help
 

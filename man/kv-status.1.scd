@@ -19,9 +19,9 @@ settings. It does not count dead members or, for strict and cp keyspaces, member
 disputed time prevents (*kv-consistency*(7)) count as failing.
 
 If there is something to do, the advice follows _next:_. It is a command, or the name of a recipe in
-_/usr/share/doc/kv/troubleshooting.md_. Follow it, and run *kv-status* again until there is no more advice. Where the step depends
-on something that only you know, alternatives follow as _, or, if CONDITION, COMMAND_. The conditions are _it runs_ (the member
-may only be cut off), _it is lost_ (its machine is gone for good), _no space can be freed_ and _there is no spare host_.
+_/usr/share/doc/kv/troubleshooting.md_. Follow it, and repeat *kv-status* until no advice is left. Where the step depends on
+something that only you know, alternatives follow as _, or, if CONDITION, COMMAND_. The conditions are _it runs_ (the member may
+only be cut off), _it is lost_ (its machine is gone for good), _no space can be freed_ and _there is no spare host_.
 
 The first line of stdout has the cluster, the epoch of its map, and its numbers of partitions and members. A row for each member
 follows, with *-* for what it has not reported. The columns keep their names and order; a new one comes at the end.

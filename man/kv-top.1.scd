@@ -17,7 +17,7 @@ their latencies in the last interval, without cp keys. STALLS/S counts the write
 REFILLING, KEYS and DISK are as in *kv-status*(1). A column has *-* if nothing was measured.
 
 ANSWER is the mean response time of the member's kv-node in the last five to ten seconds, and SYNC the mean time of its log
-syncs in the last interval. Use these two to find a slow member, because P50 and P99 rise at every coordinator that waits for it.
+syncs in the last interval. These two identify a slow member, whereas P50 and P99 rise at every coordinator that waits for it.
 
 # CLIENTS, KEYS AND SLOW REQUESTS
 

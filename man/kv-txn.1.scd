@@ -11,8 +11,8 @@ kv-txn - change several keys together, or none of them
 
 # DESCRIPTION
 
-*kv-txn* reads, checks and changes several keys of one keyspace in one step. No get and no other transaction sees only a part of
-its changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must allow transactions:
+*kv-txn* reads, checks and changes several keys of one keyspace in one step. No get or other transaction sees only some of its
+changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must allow transactions:
 
 ```
 $ kv-keyspace create bank --kind cp --transactions

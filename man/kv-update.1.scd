@@ -12,7 +12,7 @@ kv-update - change a value atomically, or renew its time to live
 
 # DESCRIPTION
 
-*kv-update* changes the value of _KEY_ atomically. It adds a number to the value, or passes it through a shell command:
+*kv-update* atomically adds a number to the value of _KEY_, or passes it through a shell command:
 
 ```
 $ kv-update hits --add 1
@@ -40,7 +40,7 @@ update is lost. *--add* and *--with* need a cp keyspace (*kv-keyspace*(1)). To m
 	If the key does not exist, exit 1 without creating it or running _CMD_.
 
 *--ttl* _DURATION_
-	Make the value expire this long after the update, such as _30m_ or _7d_. The maximum is _36500d_. See *EXPIRY*.
+	Make the value expire this long after the update, up to _36500d_. See *EXPIRY*.
 
 *--print*
 	Print the stored value, byte for byte. If nothing was stored, nothing is printed.
@@ -107,12 +107,6 @@ Get a number that no other client gets:
 
 ```
 $ ticket=$(kv-update tickets --add 1 --print)
-```
-
-Make a session expire one hour from now:
-
-```
-$ kv-update --ttl 1h session:7
 ```
 
 # SEE ALSO

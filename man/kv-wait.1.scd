@@ -14,7 +14,8 @@ kv-wait - wait until the cluster is ready, settled or idle
 
 # DESCRIPTION
 
-*kv-wait* polls all members until a condition is met. If the timeout ends first, it prints a line for each thing that was missing in the last complete poll, and exits 1.
+*kv-wait* polls all members until a condition is met. If the timeout ends first, it prints what was missing in the last complete
+poll, one item a line, and exits 1.
 
 The cluster is *ready* when:
 
@@ -24,7 +25,7 @@ The cluster is *ready* when:
 - the coordinator that is asked is not displaced (*kv-gossip*(8)).
 
 Wait for this after starting a cluster, and between the steps of a rolling restart. Requests need less: with one member of three down, they succeed, but
-*--ready* waits. Members that were declared dead (*kv-member dead*) are ignored.
+*--ready* waits. Dead members (*kv-member dead*) are ignored.
 
 The cluster is *settled* when it is ready, and:
 
@@ -35,7 +36,8 @@ The cluster is *settled* when it is ready, and:
 - no transaction from before the wait has left an intent. A restarted kv-node first searches its data for those.
 
 Paused moves keep it waiting until *kv-member resume*. A client without the admin role (*kv-access*(1)) sees only moves that have begun. While clients write, replicas are never equal
-at one instant. It then suffices that all were compared and repaired since the wait began, which takes some seconds. *kv-wait* does not see damage in data that nobody has read; *kv-repair-now --verify* finds that.
+at one instant. It then suffices that all were compared and repaired since the wait began, which takes some seconds. *kv-wait*
+does not see damage in unread data; *kv-repair-now --verify* finds that.
 
 The cluster is *idle* when it is settled, and no flush, compaction, purge, removal of obsolete data or check after damage is
 running or due. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files
@@ -43,7 +45,7 @@ then stay as they are until the next write, expiry or daily sweep. A cluster tha
 
 *--idle* waits for work, but causes none. A memtable that is too small to be worth a flush stays in the log, and a few deleted records stay until the
 daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
-30 seconds, and one more for each thousand records. Tests shorten such times with *timer_speedup* (*kv.toml*(5)).
+30 seconds, and one more for each thousand records. For tests, see *timer_speedup* in *kv.toml*(5).
 
 A cluster does not settle while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of the voters or more have
 lost their directories. After a known loss, whose partitions *kv-wait* names, it needs *kv-member accept-loss*.

@@ -12,14 +12,13 @@ kv-watch - print the state of keys, and then each change
 # DESCRIPTION
 
 *kv-watch* prints the present state of the watched keys as JSON Lines, and then a line for each change as soon as it sees it.
-It runs until it is stopped, or until the reader of its pipe has gone. It needs the same role as *kv-scan*(1).
+It runs until it is stopped, or its pipe's reader has gone. It needs the same role as *kv-scan*(1).
 
 Once writes to a key stop and its replicas agree, the last line about that key is its state. Intermediate states may be skipped,
 a line may be repeated, and there is no order between keys. In a cp keyspace, a key never goes back to an older state. Use a
 watch to keep a copy up to date, and not to process every write.
 
-If its coordinator dies, the watch continues at another. If the cluster becomes unavailable, it warns and retries without a time
-limit.
+If its coordinator dies, the watch continues at another. If the cluster becomes unavailable, it warns and retries indefinitely.
 
 # OUTPUT
 

@@ -16,9 +16,8 @@ For an overview of the store, see *kv*(7): run *kv help* or *man 7 kv*.
 
 Without arguments, *kv* lists the commands by family.
 
-*kv* _COMMAND_ runs the program *kv-*_COMMAND_ with the remaining arguments, so *kv get* _KEY_ is the same as *kv-get* _KEY_. It
-looks in *KV_BIN*, then in its own installation, then in *PATH*. *kv* is a shell script and adds some milliseconds to each call, so
-use *kv-get* and the others directly in loops.
+*kv* _COMMAND_ runs *kv-*_COMMAND_ with the remaining arguments. It looks in *KV_BIN*, then in its own installation, then in
+*PATH*. *kv* adds some milliseconds to each call, so call the commands directly in loops.
 
 *kv help* _PAGE_ shows the manual page *kv-*_PAGE_, such as _get_ or _consistency_. *kv help toml* shows *kv.toml*(5).
 

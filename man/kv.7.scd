@@ -10,8 +10,7 @@ kv stores each key and its value on N different members of a cluster, and keeps 
 key. The design follows Amazon's Dynamo: it uses consistent hashing, quorums, hinted handoff, version vectors and Merkle trees. kv
 also has linearizable keyspaces, for locks and counters.
 
-Each member runs four daemons. Users work with commands that fit into shell pipelines, and applications can use gateways for HTTP
-and Redis clients.
+Each member runs four daemons. The commands fit into shell pipelines, and gateways serve HTTP and Redis clients.
 
 This page is the overview and the glossary. *kv-consistency*(7) says what kv promises, and *kv-install*(7) lists the guides.
 *kv-security*(7), *kv-network*(7), *kv-protocol*(7) and *kv-format*(5) cover those subjects, and _/usr/share/doc/kv/client.md_
@@ -68,7 +67,7 @@ Parentheses give the terms of other systems, where they differ.
 	The kv-coordinator that executes a request. Its member need not hold the key. (In Dynamo it is normally a replica.)
 
 *displaced*
-	A daemon is displaced if its address in the cluster map does not lead to it. It then serves nothing.
+	A daemon whose address in the cluster map does not lead to it is displaced, and serves nothing.
 
 *dot, version vector*
 	A dot identifies one write by the replica that minted it and a counter. A version vector says which dots a record has seen.
@@ -133,7 +132,7 @@ Parentheses give the terms of other systems, where they differ.
 	range.)
 
 *patience*
-	The time for which a coordinator waits for a silent replica before it *gives the replica up*. It is one second by default.
+	How long a coordinator waits for a silent replica before it *gives the replica up*, by default one second.
 
 *placement*
 	A table that assigns the partitions to members. Keyspaces with the same N, and the same number of replicas in each data
@@ -194,7 +193,7 @@ Parentheses give the terms of other systems, where they differ.
 
 # COMMANDS
 
-*kv*(1) without arguments lists all commands with their purposes. Start with these:
+*kv*(1) without arguments lists all commands. Start with these:
 
 |[ keys and values
 :< *kv-get*(1), *kv-put*(1), *kv-del*(1), *kv-scan*(1), whose output is stable to the byte
@@ -283,8 +282,7 @@ _/usr/share/kv_
 
 # EXAMPLES
 
-*kv-cluster*(1) runs a throwaway cluster on this machine. _/usr/share/doc/kv/tutorial.md_ continues with failures, conflicts and
-backups.
+_/usr/share/doc/kv/tutorial.md_ continues this example with failures, conflicts and backups.
 
 ```
 $ kv-cluster up 3 && eval "$(kv-cluster env)"

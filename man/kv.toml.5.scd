@@ -6,58 +6,54 @@ kv.toml - settings of a member's daemons and of the commands
 
 # DESCRIPTION
 
-The four daemons of a member share one TOML file. Commands can use the same file or another one. Each program reads only one file,
-which is the first of these:
+The four daemons of a member share one TOML file. Commands can use the same file or another one. Each program reads only the first
+of these:
 
 . The file that *--config* names.
 . The file that *KV_CONFIG* names.
 . _$XDG\_CONFIG\_HOME/kv/kv.toml_, if it exists. If that variable is not an absolute path, _~/.config_ replaces it.
 . _/etc/kv/kv.toml_, if it exists.
 
-A flag overrides the environment, the environment overrides the file, and the file overrides the default. An empty environment
-variable is ignored. *kv-config*(1) shows each value and its source.
+A flag overrides the environment, which overrides the file, which overrides the default. An empty environment variable is ignored.
+*kv-config*(1) shows each value and its source.
 
 A program exits 2 for a syntax error, an unknown setting or section, a value of the wrong type, or a malformed variable. For an
 error in the file, it names the line.
 
-In this page, a name such as _node.memory_ means the setting _memory_ in the section _[node]_. Settings without a dot belong at
-the top of the file, before the first section.
+A name such as _node.memory_ means _memory_ in the section _[node]_. Settings without a dot belong before the first section.
 
 # SETTINGS OF A MEMBER
 
 Only daemons need the settings that are marked as required.
 
 *member* = a whole number; required
-	The number of this member, from 1 to 65,535. It must be unique in the cluster.
+	The member's number, from 1 to 65,535, which must be unique in the cluster.
 
 *directory* = text; required
 	The directory for the member's persistent data. It is created if it does not exist. The systemd units can write only below
 	_/var/lib/kv/member-N_. To use another directory, add *ReadWritePaths=* to them with *systemctl edit*.
 
 *labels* = a table of labels such as {dc="dc1", host="h1"}
-	The location of the member. kv uses three labels to place replicas: _dc_ (data centre), _rack_ and _host_. It never puts two
-	replicas of a key on the same host, and spreads them over as many data centres as possible, and then over as many racks. A
-	member without the label _host_ counts as a separate host. Names and values may contain letters, digits, underscores, hyphens
-	and dots.
+	The member's _dc_ (data centre), _rack_ and _host_. kv never puts two replicas of a key on one host, and spreads them over as
+	many data centres as possible, and then over as many racks. A member without the label _host_ counts as a separate host. Names
+	and values may contain letters, digits, underscores, hyphens and dots.
 
 *weight* = a whole number; default *1*
-	The member's share of the data, relative to the weights of the other members. The minimum is 1.
+	The member's share of the data, relative to the others'. The minimum is 1.
 
 *log_level* = one of debug, info, warning, error; default *info*; environment *KV_LOG_LEVEL*
 	The lowest severity that a daemon logs.
 
 *value_bytes_max* = a size such as "64MiB"; default *1MiB*; environment *KV_VALUE_BYTES_MAX*
-	The maximum size of a value, which can be raised to 64 MiB. Use the same limit for all members and commands. Lowering the
-	limit does not remove values that are already stored.
+	The maximum size of a value, up to 64 MiB. Use the same for all members and commands. Lowering it removes no stored values.
 
-	kv-node holds up to six copies of a value in memory while it writes the value. If large values are common, set _node.memory_
-	to ten times the size of the largest.
+	kv-node holds up to six copies of a value while writing it. If large values are common, set _node.memory_ to ten times the
+	size of the largest.
 
 *key_file* = text; environment *KV_KEY_FILE*
-	The file that contains the cluster's key, which *kv-access*(1) creates. All members need the same key, and commands on a
-	member's host use it too. With a key, all TCP traffic of the cluster is encrypted, and daemons may listen on addresses other
-	than the loopback. The file must be readable only by its owner. If that is root, the service's group may read it, too, which
-	is how Kubernetes mounts a secret.
+	The file with the cluster's key (*kv-access*(1)). All members need the same key, and commands on a member's host use it too.
+	With a key, all TCP traffic of the cluster is encrypted, and daemons may listen beyond the loopback. The file must be readable
+	only by its owner. If that is root, the service's group may read it, too, which is how Kubernetes mounts a secret.
 
 *timer_speedup* = a whole number; default *1*; environment *KV_TIMER_SPEEDUP*
 	For tests: divides the timers of background work by a number from 1 to 100, which may differ between members. It shortens
@@ -69,14 +65,14 @@ The cluster map records each member's labels, weight and endpoints. If you chang
 or *endpoint*. A daemon serves no requests until the endpoint in the map leads to it.
 
 *gossip.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	The endpoint on which *kv-gossip*(8) listens.
+	Where *kv-gossip*(8) listens.
 
 *gossip.seeds* = an endpoint or a list of endpoints; optional
 	The gossip endpoints of other members. kv-gossip contacts them while it has no cluster map, for example after its disk was
 	wiped, and when it has not heard from any member for a while.
 
 *node.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	The endpoint on which *kv-node*(8) listens.
+	Where *kv-node*(8) listens.
 
 *node.memory* = a size such as "64MiB"; default *384MiB*; environment *KV_NODE_MEMORY*
 	The limit on kv-node's resident memory, at least 64 MiB. You can change it at any restart. See MEMORY in *kv-node*(8).
@@ -88,7 +84,7 @@ or *endpoint*. A daemon serves no requests until the endpoint in the map leads t
 	the data can grow by up to 50 %.
 
 *coordinator.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	The endpoint on which *kv-coordinator*(8) listens for clients.
+	Where *kv-coordinator*(8) listens for clients.
 
 *coordinator.memory* = a size such as "64MiB"; default *512MiB*; environment *KV_COORDINATOR_MEMORY*
 	The memory that kv-coordinator may use under load, at least 128 MiB. If 16 times _value\_bytes\_max_ is more, that applies.
@@ -99,7 +95,7 @@ or *endpoint*. A daemon serves no requests until the endpoint in the map leads t
 	_client.timeout_ too, because a request waits for at most two ninths of that. See *Slow replicas* in *kv-consistency*(7).
 
 *repair.endpoint* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"; required
-	The endpoint on which *kv-repair*(8) listens.
+	Where *kv-repair*(8) listens.
 
 # SETTINGS OF COMMANDS
 
@@ -123,32 +119,32 @@ or *endpoint*. A daemon serves no requests until the endpoint in the map leads t
 	must be readable only by its owner.
 
 *client.timeout* = a duration such as "5s"; default *5s*; environment *KV_TIMEOUT*
-	How long a command waits for an operation before it gives up. It waits longer while data is being transferred over a slow link
-	(*kv-network*(7)). If a write has been refused, the command waits up to one more second for the response to its last attempt,
-	to learn the outcome. For *kv-redis*(8) and *kv-http*(8), the minimum is 10ms.
+	How long a command waits for an operation. It waits longer while data crosses a slow link (*kv-network*(7)). If a write has
+	been refused, the command waits up to one more second for the response to its last attempt, to learn the outcome. For
+	*kv-redis*(8) and *kv-http*(8), the minimum is 10ms.
 
 # SETTINGS OF KV-REDIS
 
 Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[client]_ except _keyspace_.
 
 *redis.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:6379*
-	The endpoints on which kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the
-	wildcard _0.0.0.0_, needs _password\_file_, and either _certificate\_file_ or _plaintext_.
+	Where kv-redis listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_,
+	needs _password\_file_, and either _certificate\_file_ or _plaintext_.
 
 *redis.databases* = a name or a list of names; default *redis*
 	The keyspaces that are served as the databases 0, 1, and so on. Each must be of the kind cp, and have no default time to live
 	unless it is in _redis.caches_. No keyspace may be named twice. *kv-import-redis*(1) uses this list, too.
 
 *redis.password_file* = text
-	A file that contains, on one line, the password that clients must send with AUTH or HELLO. It must be readable only by its
-	owner. kv-redis reads it at startup. If this is not set, clients need no password.
+	A file whose one line is the password that clients must send with AUTH or HELLO. It is read at startup, and must be readable
+	only by its owner. By default there is no password.
 
 *redis.certificate_file* = text
-	A PEM file that contains the TLS certificate and its chain. If this is set, all endpoints accept only TLS, and
-	_private\_key\_file_ is required.
+	A PEM file with the TLS certificate and its chain. If this is set, all endpoints accept only TLS, and _private\_key\_file_ is
+	required.
 
 *redis.private_key_file* = text
-	A PEM file that contains the certificate's unencrypted private key. It must be readable only by its owner.
+	A PEM file with the certificate's unencrypted private key. It must be readable only by its owner.
 
 *redis.plaintext* = true or false; default *false*
 	Allows kv-redis to listen beyond the loopback without TLS, although the password and the data then cross the network unencrypted.
@@ -173,31 +169,29 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	each second. Other clients wait during a run.
 
 *redis.metrics* = an endpoint such as "ipc:///run/kv/node" or "tcp://127.0.0.1:7001"
-	The endpoint on which kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. By default it does
-	not serve them.
+	Where kv-redis serves Prometheus metrics over HTTP, at _/metrics_ and without a password. They are off by default.
 
 *redis.connections_max* = a whole number; default *10000*
-	The maximum number of client connections. Further clients get an error. kv-redis lowers this number if its limit on open files
-	is too low.
+	The maximum number of client connections; further ones get an error. kv-redis lowers it if its limit on open files is too low.
 
 *redis.memory* = a size such as "64MiB"; default *256MiB*
-	The memory limit for the requests and replies of all connections together. The minimum is 1 MiB, and kv-redis raises the limit
-	to four times _value\_bytes\_max_ if it is lower. See LIMITS in *kv-redis*(8).
+	The memory limit for the requests and replies of all connections together. The minimum is 1 MiB. If four times
+	_value\_bytes\_max_ is more, that applies. See LIMITS in *kv-redis*(8).
 
 *redis.idle_timeout* = a duration such as "5s"; default *1h*
 	kv-redis closes a connection that has been idle for this long. The minimum is 1s.
 
 # SETTINGS OF KV-HTTP
 
-kv-http reads the files that are named here at its start, and again on SIGHUP.
+kv-http reads the files named here at its start and on SIGHUP.
 
 *http.listen* = an endpoint or a list of endpoints; default *tcp://127.0.0.1:7080*
-	The endpoints on which kv-http listens. A Unix socket gets mode 0660. Any address other than the loopback, including the
-	wildcard _0.0.0.0_, needs _token\_file_, _certificate\_file_ and _private\_key\_file_.
+	Where kv-http listens. A Unix socket gets mode 0660. Any address other than the loopback, including the wildcard _0.0.0.0_,
+	needs _token\_file_, _certificate\_file_ and _private\_key\_file_.
 
 *http.token_file* = text
-	A file that contains, on one line, the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only
-	by its owner. If this is not set, clients need no token.
+	A file whose one line is the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only by its
+	owner. By default there is no token.
 
 *http.certificate_file* = text
 	Like _redis.certificate\_file_. If this is set, all endpoints accept only HTTPS.
@@ -257,7 +251,7 @@ _/etc/kv/redis-NAME.toml_, _/etc/kv/http-NAME.toml_
 
 # EXAMPLES
 
-This file configures member 1 of a cluster that uses TCP, and lists the coordinators for commands:
+This file configures member 1 over TCP, and lists the coordinators for commands:
 
 ```
 member = 1

@@ -1,10 +1,10 @@
 *--resume* _FILE_
-	Save the position in the input to _FILE_ about once a second, and start from that position if _FILE_ exists. After an
-	interruption, run the command again with the same input. The last few records may be applied twice.
+	Save the input position to _FILE_ about once a second, and start there if _FILE_ exists. After an interruption, repeat the
+	command with the same input. The last few records may be applied twice.
 
 	The position stops at the first record that was unavailable, had an unknown outcome, was denied, or whose keyspace did
-	not exist. The next run retries that record and all later ones. Records that are rejected for other reasons count as done.
+	not exist. The next run retries that record and all later ones. Records rejected for other reasons count as done.
 
 	_FILE_.sum holds a hash of the keyspace's name and of the records that are done. The command exits 2 if the hash does not
 	match, or if the input ends before the saved position. If your input has different values on each run, remove only
-	_FILE_.sum. Both files remain after the command ends, so remove _FILE_ before you start another job.
+	_FILE_.sum. Both files remain afterwards, so remove _FILE_ before another job.
