@@ -219,7 +219,8 @@ offset   of the record in its segment
 ```
 
 A record is valid only if its kind is 1 to 3 and its first sequence is not 0. Every record except the segment's header has at
-least one operation. A record survives a crash completely or not at all, but the last one's padding may then hold old data.
+least one operation. A record survives a crash completely or not at all, but the last one's padding may then hold old data. The
+salt and offset in the checksums keep old data and values from being mistaken for records.
 
 The first record is the segment's header. Its sequence is the first that the segment may hold, and all lower ones were durable
 when it was written. Its payload is:

@@ -262,7 +262,8 @@ An error's body is a line of text with the reason.
 	The token is missing or wrong.
 
 *403*
-	The _Host_ or _Origin_ is not allowed, or the gateway's client lacks the role or the keyspace (*kv-access*(1)).
+	The _Host_ or _Origin_ is not allowed, the gateway's client lacks the role or the keyspace (*kv-access*(1)), or the keyspace is
+	read-only.
 
 *404*
 	The key has no value, or the path is not a route.

@@ -61,8 +61,8 @@ file systems, a full disk can also cause a *FAILED SYNC*.
 
 # FAILED SYNC
 
-After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted. Gets
-still work. If kv-node only lacked a file descriptor to open a segment, it retries, and needs no restart.
+After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted,
+because the kernel may have discarded the data. Gets still work. If kv-node only lacked a file descriptor to open a segment, it retries, and needs no restart.
 
 *What to do:* check the disk, and then restart kv-node. If the disk is broken, replace it and start with an empty directory.
 

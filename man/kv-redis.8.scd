@@ -222,7 +222,7 @@ Besides Redis's usual errors, a client can get these:
 	key before you retry a command such as INCR.
 
 *NOPERM*
-	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)).
+	The role or the keyspaces of the gateway's client do not allow the command (*kv-access*(1)), or the keyspace is read-only.
 
 *OOM*
 	The keyspace has reached its size limit (*kv-keyspace*(1)), and the command would create a key or make a value longer. Nothing
