@@ -37,7 +37,8 @@ ap put, so do the key's puts and its gets with their own R, unless that coordina
 
 *Heavy load.* With 128 requests in flight (fewer for large values), or if its coordinator is overloaded or short of processor
 time, a client spreads its gets over all replicas, and sends writes to the first. To save such a coordinator's processor time, a
-busy gateway or C++ client waits up to 10 ms to fill each frame.
+busy gateway or C++ client waits up to 10 ms to fill each frame. If the coordinator merely answers probes late, the client spreads
+its load for two seconds, to compare it with the others. It repeats that after a minute, or when the delay has tripled.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
 to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still

@@ -24,6 +24,7 @@ room_sources += files(
 # These need LZ4, zstd, iostreams, threads or liburing, which the commands and the client do not link.
 separate_sources += files(
   'compression.cc',
+  'control_group.cc',
   'memory_limit.cc',
   'stderr_log.cc',
   'thread_executor.cc',

@@ -1,6 +1,8 @@
 // Tells whether a thread is short of processor time.
 #pragma once
 
+#include <cstdint>
+
 #include "libkv/base/time.h"
 
 namespace kv {
@@ -9,18 +11,25 @@ namespace kv {
 struct ProcessorUse {
   Duration running{};
   Duration waiting{};  ///< It was ready to run, but others ran, or its control group was throttled.
+  /// The periods in which its control group has run under a quota, and those in which it used that up.
+  uint64_t periods = 0, throttled_periods = 0;
 };
 
 /// Returns those of the process's main thread, or zeros if the kernel does not report them.
+/// Not thread-safe.
 ProcessorUse processor_use();
 
-/// Returns true if the thread has run for nearly all of the time between two readings, or has
-/// waited for far longer than it ran. Threads that merely share a few cores wait about as long as
-/// they run.
+/// Returns true if the thread has run for nearly all of the time between two readings, if a quota
+/// has mostly held it back, or if it has waited for far longer than it ran. Threads that merely share
+/// a few cores wait up to five times as long as they run.
 inline bool is_saturated(const ProcessorUse& before, const ProcessorUse& after, Duration time) {
   const Duration running = after.running - before.running;
   const Duration waiting = after.waiting - before.waiting;
-  return running >= time - time / 8 || (waiting >= 4 * running && waiting >= time / 5);
+  const bool is_throttled =
+      after.periods > before.periods && after.throttled_periods >= before.throttled_periods &&
+      2 * (after.throttled_periods - before.throttled_periods) >= after.periods - before.periods;
+  return running >= time - time / 8 || (is_throttled && waiting >= time / 10) ||
+         (waiting >= 8 * running && waiting >= time / 5);
 }
 
 }  // namespace kv

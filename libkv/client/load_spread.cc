@@ -20,8 +20,10 @@ constexpr size_t kStepsPerDistance = 3;
 constexpr size_t kBytesPerRequest = 2048;
 /// A change of the order costs each cp key further rounds, so an order outlasts its cause.
 constexpr Duration kOrderKept = 5s, kContentionKept = 60s;
-/// The client's cp keys count as contended if over one in so many writes is handed on.
+/// The client's cp keys count as contended if over one in so many writes is handed on again.
 constexpr unsigned kHandedOnOneIn = 32;
+/// This is a fifteenth of the small keys whose rounds a coordinator can lead.
+constexpr size_t kHandedKeysKept = 4096;
 
 bool is_put(const Route& route) {
   return route.kind == Route::Kind::ap_put || route.kind == Route::Kind::cp_put;
@@ -134,10 +136,18 @@ void LoadSpread::on_put_done(size_t member, size_t bytes, Duration latency, Inst
     shared_->slow_writes.on_answer(members_[member].number, latency, now);
 }
 
-void LoadSpread::on_handed_on(Instant now) {
+/// A coordinator also hands a key on if it has led it before the client's own last change of order.
+/// That lasts for a moment, once for each key. Only a later repetition shows that others write it.
+void LoadSpread::on_handed_on(uint64_t key_hash, Instant now) {
+  constexpr Duration kMoment = 250ms;
+  shared_->handed_keys.resize(kHandedKeysKept);
+  auto& [hash, first] = shared_->handed_keys[key_hash % kHandedKeysKept];
+  if (std::exchange(hash, key_hash) != key_hash) first = now;
+  if (now - first < kMoment) return;
   shared_->contention += kHandedOnOneIn;
   if (shared_->contention < 4 * kHandedOnOneIn) return;
   shared_->contention = 0;
+  shared_->handed_keys.clear();
   shared_->contended_until = now + kContentionKept;
 }
 
@@ -148,18 +158,42 @@ void LoadSpread::on_overloaded(size_t member, Instant now) {
 }
 
 bool LoadSpread::is_bottleneck(size_t member, Instant now) const {
+  return is_saturated(member, now) && now < shared_->batches_until;
+}
+
+/// Probes wait at a slow member, but also behind the client's own batch at a healthy one. Only a
+/// comparison with the other members tells these apart, so the client spreads its load for a
+/// moment. That costs up to a third of its rate, so it does not repeat the trial for a similar
+/// delay.
+void LoadSpread::note_probe_delay(size_t member, Duration delay, Instant now) {
+  constexpr Duration kDelayMax = 5ms, kTrialTime = 2s, kToleranceKept = 60s;
   constexpr unsigned kDelayedProbesMin = 3;
-  return members_[member].ranked->delayed_probes >= kDelayedProbesMin ||
-         (is_saturated(member, now) && now < shared_->batches_until);
+  MemberRanking::Member& ranked = *members_[member].ranked;
+  const bool is_known_slow = is_slow(member, now);
+  if (is_known_slow || now >= ranked.tolerated_until) ranked.tolerated_delay = {};
+  const bool is_delayed = delay > std::max(kDelayMax, ranked.tolerated_delay);
+  ranked.delayed_probes = is_delayed ? ranked.delayed_probes + 1 : 0;
+  if (ranked.delayed_probes < kDelayedProbesMin || is_known_slow) return;
+  ranked.delayed_probes = 0;
+  shared_->handed_keys.clear();
+  ranked.tolerated_delay = 3 * delay;
+  ranked.tolerated_until = now + kToleranceKept;
+  shared_->spreads_until = std::max(shared_->spreads_until, now + kTrialTime);
 }
 
 void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
-  constexpr Duration kDelayMax = 5ms, kSaturationKept = 2s;
+  constexpr Duration kSaturationKept = 2s;
   MemberRanking::Member& ranked = *members_[member].ranked;
   if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
   if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
-  ranked.delayed_probes = delay > kDelayMax ? ranked.delayed_probes + 1 : 0;
-  if (!is_bottleneck(member, now) || is_slow(member, now)) return;
+  note_probe_delay(member, delay, now);
+  ranked.saturated_reports = report.is_saturated ? ranked.saturated_reports + 1 : 0;
+  // Coordinators that share cores wait more while the load is spread, and now and then seem
+  // saturated. Single reports would thus keep it spread.
+  const unsigned reports_needed = now < shared_->spreads_until ? 2 : 1;
+  if (ranked.saturated_reports < reports_needed || !is_bottleneck(member, now) ||
+      is_slow(member, now))
+    return;
   // Spreading also shows whether the member is slower than the others. It gains nothing if other
   // clients keep all members busy.
   const bool has_spare = std::ranges::any_of(

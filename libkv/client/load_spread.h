@@ -10,8 +10,8 @@
 //
 // The first replica mints a put, and leads the rounds of a cp key that several clients write. The
 // ring gives each member its share of first slots. A large value counts as many requests. The last
-// row also applies while a coordinator is a bottleneck: it is short of processor time, refuses
-// requests, or lets even probes wait.
+// row also applies while a coordinator is a bottleneck: it is short of processor time, or refuses
+// requests. If it lets even probes wait, that row applies for a short trial.
 //
 // A coordinator reads its own kv-node, and then the replica with the next member number
 // (coordinator/read/get_messages.h). So when reads take turns, they prefer the replica that the
@@ -30,6 +30,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "libkv/client/member_ranking.h"
@@ -53,6 +54,8 @@ class LoadSpread {
     SlowMembers slow_reads, slow_writes;
     size_t in_flight = 0;
     unsigned contention = 0;  ///< Rises when a cp write is handed on, and falls with other writes.
+    /// The hash of each such key, and when it was first handed on. A key may displace another.
+    std::vector<std::pair<uint64_t, Instant>> handed_keys;
     Instant batches_until{}, many_until{}, spreads_until{}, contended_until{};
   };
 
@@ -79,7 +82,7 @@ class LoadSpread {
   void on_get_done(size_t member, size_t bytes, Duration latency, Instant now);
   void on_put_done(size_t member, size_t bytes, Duration latency, Instant now);
   /// A coordinator has met another one's rounds, and passed a cp write on to the first replica.
-  void on_handed_on(Instant now);
+  void on_handed_on(uint64_t key_hash, Instant now);
   void on_overloaded(size_t member, Instant now);
 
   /// The answer to a probe has taken `delay` longer than the fastest one on its connection.
@@ -106,6 +109,7 @@ class LoadSpread {
   Order order_for(const Route& route, Instant now) const;
   const Target* last_writer(const Route& route, Instant now) const;
   bool is_bottleneck(size_t member, Instant now) const;
+  void note_probe_delay(size_t member, Duration delay, Instant now);
   bool is_slow(size_t member, Instant now) const;
   bool avoids(size_t member, const Route& route, Order order, Instant now) const;
   const Target* best_replica(const Route& route, Order order, Instant now) const;

@@ -29,9 +29,12 @@ class MemberRanking {
     /// The requests a second between the last two reports. The first is reset when it is used.
     std::optional<double> rate;
     double own_rate = 0;
-    /// LoadSpread keeps these two: the delayed probes in a row, and the member's own report.
-    unsigned delayed_probes = 0;
-    Instant saturated_until{};
+    // LoadSpread keeps the rest.
+    unsigned delayed_probes = 0;  ///< In a row.
+    Duration tolerated_delay{};   ///< A probe with less has already caused a trial.
+    Instant tolerated_until{};
+    unsigned saturated_reports = 0;  ///< In a row.
+    Instant saturated_until{};       ///< By the member's own report.
   };
 
   explicit MemberRanking(uint64_t seed) : random_(seed) {}

@@ -343,7 +343,8 @@ void Router::on_latency(const ClientMessage& request, const ClientReply& reply, 
     return spread_.on_get_done(*position, got->record.value_bytes(), latency, now);
   const auto* put = std::get_if<msg::ClientPut>(&request);
   if (put == nullptr) return;
-  if (std::get<msg::PutDone>(reply).was_handed_on) return spread_.on_handed_on(now);
+  if (std::get<msg::PutDone>(reply).was_handed_on)
+    return spread_.on_handed_on(pin_of(request).value_or(0), now);
   spread_.on_put_done(*position, put->value.size(), latency, now);
 }
 

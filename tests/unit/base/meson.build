@@ -4,6 +4,7 @@ unit_tests += {'base': files(
   'inline_vector_test.cc',
   'lane_tasks_test.cc',
   'memory_limit_test.cc',
+  'processor_use_test.cc',
   'posix_file_system_test.cc',
   'read_ring_test.cc',
   'scratch_file_system_test.cc',

@@ -101,7 +101,7 @@ struct RoutedClient {
     routes.requests = (*served)[member] + 1;
     alter(routes);
     router.on_heard(coordinator, routes.epoch);
-    router.on_routes(coordinator, routes, now + latencies[member]);
+    router.on_routes(coordinator, routes, now + latencies[member] + probe_delay);
   }
   void pass(Duration time) {
     const Instant end = now + time;
@@ -183,6 +183,7 @@ struct RoutedClient {
   size_t waiting = 1000;  ///< Further requests, which make it a heavy client.
   bool hands_on = false;
   std::map<MemberNumber, Duration> latencies;
+  Duration probe_delay{};  ///< At every member, in addition to its latency.
   std::shared_ptr<Shares> served = std::make_shared<Shares>();  ///< Clients may share it.
   ClientMessage sent;
   unsigned probes = 0, setbacks = 0;
@@ -261,6 +262,8 @@ TEST(Router, BatchesOfLwwOrContendedWritesGoToTheFirstReplicas) {
   client.load();
   EXPECT_EQ(writers_of(client, "ap"), 3U);
   client.hands_on = true;
+  EXPECT_EQ(writers_of(client, "cp"), 1U) << "its own change of order has each key handed on once";
+  client.pass(300ms);
   EXPECT_EQ(writers_of(client, "cp"), 3U);
   client.hands_on = false;
   client.load(7000, 10ms);
@@ -299,6 +302,19 @@ TEST(Router, ASlowFavouriteIsLeftUntilItHasRecovered) {
   EXPECT_EQ(client.load(), (Shares{{favourite, 2000}}));
 }
 
+TEST(Router, DelayedProbesSpreadABatchOnlyForATrial) {
+  RoutedClient client(routed_map(3));
+  client.waiting = 60;
+  client.load();
+  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+  client.probe_delay = 8ms;
+  EXPECT_EQ(client.load(5000, 1ms).size(), 3U);
+  EXPECT_EQ(client.load(20'000, 1ms), (Shares{{favourite, 20'000}}));
+  client.latencies[favourite] = 40ms;
+  client.load(6000, 1ms);
+  EXPECT_LT(client.load(10'000, 1ms)[favourite], 50U) << "a longer delay gets a new trial";
+}
+
 TEST(Router, ABatchIsSpreadWhileItsCoordinatorIsSaturated) {
   RoutedClient client(routed_map(3));
   client.waiting = 60;
@@ -316,6 +332,20 @@ TEST(Router, ABatchIsSpreadWhileItsCoordinatorIsSaturated) {
   };
   client.load(2000, 5ms);
   EXPECT_EQ(client.load().size(), 1U) << "other clients do";
+}
+
+TEST(Router, SingleReportsOfSaturationDoNotKeepABatchSpread) {
+  RoutedClient client(routed_map(3));
+  client.load();
+  client.waiting = 60;
+  unsigned reports = 0;
+  client.alter = [&](msg::Routes& routes) {
+    routes.is_saturated = routes.member == 1 && ++reports % 3 == 0;
+  };
+  size_t fewest = SIZE_MAX;
+  for (int step = 0; step < 100; ++step)
+    fewest = std::min(fewest, client.load(100, 1ms).size());
+  EXPECT_EQ(fewest, 1U);
 }
 
 TEST(Router, AFollowerConnectsOnlyToTheMembersThatItSendsTo) {
