@@ -28,7 +28,8 @@ std::vector<MemoryLimit> find_memory_limits(const std::string& root) {
   const std::optional<ControlGroup> group = control_group_of(root + "/proc/self", "memory");
   const std::optional<GroupDirectory> directory = group ? directory_of(*group, root) : std::nullopt;
   if (!directory) return {};
-  bool is_shared = control_group_of(root + "/proc/" + std::to_string(::getppid()), "memory") == group;
+  bool is_shared =
+      control_group_of(root + "/proc/" + std::to_string(::getppid()), "memory") == group;
   std::vector<MemoryLimit> limits;
   for (std::string below = directory->below;; below.erase(below.rfind('/')), is_shared = true) {
     // Above memory.high, a process without swap space almost stops.

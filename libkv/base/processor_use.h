@@ -11,7 +11,8 @@ namespace kv {
 struct ProcessorUse {
   Duration running{};
   Duration waiting{};  ///< It was ready to run, but others ran, or its control group was throttled.
-  /// The periods in which its control group has run under a quota, and those in which it used that up.
+  /// The periods in which its control group has run under a quota, and those in which it used that
+  /// up.
   uint64_t periods = 0, throttled_periods = 0;
 };
 
@@ -20,8 +21,8 @@ struct ProcessorUse {
 ProcessorUse processor_use();
 
 /// Returns true if the thread has run for nearly all of the time between two readings, if a quota
-/// has mostly held it back, or if it has waited for far longer than it ran. Threads that merely share
-/// a few cores wait up to five times as long as they run.
+/// has mostly held it back, or if it has waited for far longer than it ran. Threads that merely
+/// share a few cores wait up to five times as long as they run.
 inline bool is_saturated(const ProcessorUse& before, const ProcessorUse& after, Duration time) {
   const Duration running = after.running - before.running;
   const Duration waiting = after.waiting - before.waiting;

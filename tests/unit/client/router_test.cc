@@ -343,8 +343,7 @@ TEST(Router, SingleReportsOfSaturationDoNotKeepABatchSpread) {
     routes.is_saturated = routes.member == 1 && ++reports % 3 == 0;
   };
   size_t fewest = SIZE_MAX;
-  for (int step = 0; step < 100; ++step)
-    fewest = std::min(fewest, client.load(100, 1ms).size());
+  for (int step = 0; step < 100; ++step) fewest = std::min(fewest, client.load(100, 1ms).size());
   EXPECT_EQ(fewest, 1U);
 }
 
