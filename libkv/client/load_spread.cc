@@ -97,6 +97,7 @@ const LoadSpread::Target* LoadSpread::last_writer(const Route& route, Instant no
 
 std::optional<size_t> LoadSpread::choose(const Route& route, Instant now) {
   note_load(shared_->in_flight, 0, now);
+  if (now < shared_->spreads_until) shared_->handed_keys.clear();
   const Order order = order_for(route, now);
   const Target* target = last_writer(route, now);
   if (target == nullptr) target = best_replica(route, order, now);
@@ -140,6 +141,7 @@ void LoadSpread::on_put_done(size_t member, size_t bytes, Duration latency, Inst
 /// That lasts for a moment, once for each key. Only a later repetition shows that others write it.
 void LoadSpread::on_handed_on(uint64_t key_hash, Instant now) {
   constexpr Duration kMoment = 250ms;
+  if (now < shared_->spreads_until) return;
   shared_->handed_keys.resize(kHandedKeysKept);
   auto& [hash, first] = shared_->handed_keys[key_hash % kHandedKeysKept];
   if (std::exchange(hash, key_hash) != key_hash) first = now;
@@ -175,7 +177,6 @@ void LoadSpread::note_probe_delay(size_t member, Duration delay, Instant now) {
   ranked.delayed_probes = is_delayed ? ranked.delayed_probes + 1 : 0;
   if (ranked.delayed_probes < kDelayedProbesMin || is_known_slow) return;
   ranked.delayed_probes = 0;
-  shared_->handed_keys.clear();
   ranked.tolerated_delay = 3 * delay;
   ranked.tolerated_until = now + kToleranceKept;
   shared_->spreads_until = std::max(shared_->spreads_until, now + kTrialTime);

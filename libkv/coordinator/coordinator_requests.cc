@@ -199,11 +199,13 @@ bool CoordinatorService::begin_at_pinned_minter(PeerId client, msg::ClientPut& r
   if (minter == 0) return false;
   Plan plan = plan_for(watch_.map(), keyspace, request.key.view(), routing_, now);
   plan.minter = minter;
-  const uint64_t number = pinned->second = next_operation_++;
+  const uint64_t number = next_operation_++;
   begin(number, client,
         std::make_unique<PutMachine>(settings_.put, std::move(request), std::move(plan),
                                      number << kRequestIdBits),
         now);
+  // A put that was refused at once, or that searches first, leaves the earlier mint to be followed.
+  if (awaited_minter(number) != 0) pinned->second = number;
   return true;
 }
 

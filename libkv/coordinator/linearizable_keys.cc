@@ -169,7 +169,8 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
   const bool follows_rounds = number != 0 && !handover_.has_requests(name);
   if (!request.handed_on && !follows_rounds && handover_.is_contended(name, now)) {
     const auto leader = handover_.leader_of(keyspace, request.key.view(), now);
-    if (handover_.must_hold(name, leader)) {
+    // With earlier requests both here and elsewhere, either way could overtake one.
+    if (handover_.must_hold(name, leader) || (number != 0 && leader)) {
       request.keyspace_id = keyspace.id;
       handover_.hold(name, client, std::move(request));
       return Replies();

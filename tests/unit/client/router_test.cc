@@ -262,8 +262,10 @@ TEST(Router, BatchesOfLwwOrContendedWritesGoToTheFirstReplicas) {
   client.load();
   EXPECT_EQ(writers_of(client, "ap"), 3U);
   client.hands_on = true;
+  const Random same_keys = client.random;
   EXPECT_EQ(writers_of(client, "cp"), 1U) << "its own change of order has each key handed on once";
   client.pass(300ms);
+  client.random = same_keys;
   EXPECT_EQ(writers_of(client, "cp"), 3U);
   client.hands_on = false;
   client.load(7000, 10ms);
@@ -342,6 +344,7 @@ TEST(Router, SingleReportsOfSaturationDoNotKeepABatchSpread) {
   client.alter = [&](msg::Routes& routes) {
     routes.is_saturated = routes.member == 1 && ++reports % 3 == 0;
   };
+  client.load(6000, 1ms);
   size_t fewest = SIZE_MAX;
   for (int step = 0; step < 100; ++step) fewest = std::min(fewest, client.load(100, 1ms).size());
   EXPECT_EQ(fewest, 1U);

@@ -29,7 +29,7 @@ class CoordinatorServiceTest : public ::testing::Test {
     ring.map.cluster = {1, 2};
     ring.map.voters = {1};
     ring.publish();
-    MemberInfo own = ring.map.members[0];
+    MemberInfo own = ring.map.members[self <= ring.map.members.size() ? self - 1 : 0];
     own.number = self;
     service = std::make_unique<CoordinatorService>(process.environment(), transport, own, settings);
     msg::ViewTold told;
@@ -284,7 +284,7 @@ TEST_F(CoordinatorServiceTest, AKeyLeavesABadLinkOnlyWhenNoMintOfItIsInFlight) {
   for (msg::RequestId id = 1; id <= 300; ++id) {
     const std::vector<msg::RequestId> earlier = std::exchange(mints, {});
     put(id, 1);
-    ASSERT_EQ(minter, first_replica) << id;
+    ASSERT_EQ(minter, first_replica) << id << ": " << puts[id].detail;
     const std::vector<msg::RequestId> latest = std::exchange(mints, earlier);
     refuse_all();
     mints = latest;
@@ -307,15 +307,17 @@ TEST_F(CoordinatorServiceTest, ACpPutIsNotHandedOnWhileAnEarlierOneHasItsRoundsH
     outbid.answer = Answer::conflict;
     give(kNode, outbid);
   }
-  ASSERT_EQ(handed_on.size(), 1U);
-  msg::PutDone done;
-  done.id = handed_on[0];
-  give(kNode, done);
+  ASSERT_EQ(handed_on.size(), 1U) << puts[1].detail;
   transport.away = transport.connect("sim://kv-coordinator1");
   put(2, 1);
   ASSERT_FALSE(steps.empty());
   transport.away.reset();
   put(3, 1);
+  msg::PutDone done;
+  done.id = handed_on[0];
+  give(kNode, done);
+  tick_after({});
+  put(4, 1);
   EXPECT_EQ(handed_on.size(), 1U);
 }
 

@@ -41,7 +41,7 @@ class ProposalVettingTest : public ::testing::Test {
   const Instant began_ = Instant() + 1h;
   Instant now_ = began_;
   uint64_t counter_ = 0;
-  FailureDetector detector_{{.self = 1, .start_number = 1}, Random(1), held_, now_};
+  FailureDetector detector_{{.self = 1, .start_number = 1, .history = {}}, Random(1), held_, now_};
   CapabilityTable capabilities_{1, {}};
   ProposalVetting vetting_{capabilities_, detector_};
 };
