@@ -60,17 +60,21 @@ locate_program() {
   _path=$(type -P "$2") && printf -v "$1" '%s' "$_path"
 }
 
-# require_program VARIABLE NAME: sets the variable to the program's path, or exits. The quickstart builds neither
-# the gateways nor the offline tools, so a checkout builds each of them when it is first needed.
+# The quickstart builds neither the gateways nor the offline tools, so a checkout builds each when it is first needed.
+build_if_left_out() { # NAME
+  local target=bin/$1
+  [[ -z ${KV_BIN-} && -x $project/build/bin/kv-get ]] || return 0
+  [[ ! -d $project/daemons/$1 ]] || target=daemons/$1
+  [[ ! -e $project/build/$target && (-d $project/$target || -e $project/$target.cc) ]] || return 0
+  say "building $1, which takes a minute or two"
+  "$library/build" "$target" >&2 </dev/null || die "$1 could not be built"
+}
+
+# require_program VARIABLE NAME: sets the variable to the program's path, or exits.
 require_program() {
+  build_if_left_out "$2"
   locate_program "$1" "$2" && return
   is_checkout || die "$2 is not installed: put its directory in PATH or in KV_BIN"
-  if [[ -z ${KV_BIN-} && -x $project/build/bin/kv-get ]]; then
-    local _target=bin/$2
-    [[ ! -d $project/daemons/$2 ]] || _target=daemons/$2
-    say "building $2, which takes about a minute"
-    "$library/build" "$_target" >&2 </dev/null && locate_program "$1" "$2" && return
-  fi
   die "$2 is not built: run scripts/build, or name its directory in KV_BIN"
 }
 

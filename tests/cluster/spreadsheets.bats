@@ -131,8 +131,8 @@ expiry_of() {
   use_shared_cluster 1 --partitions 4
   local first='{"n": {"id":2}, "id":12345678901234567890123,"key":"k","ttl":5}'
   printf '%s\r\n' "$first" '{"id":"\u00e4","n":"x"}' '{"n":1}' '{"id":null}' '{"id":{"a":1}}' '{"id":""}' \
-    '{"id":1,"id":2}' '{"id":3' >export
-  assert_exit 2 kv-put --jsonl --key-column id --key-prefix b: --rejects bad <export
+    '{"id":1,"id":2}' '{"id":3' >objects
+  assert_exit 2 kv-put --jsonl --key-column id --key-prefix b: --rejects bad <objects
   assert_equal "$(kv-scan --keys | paste -sd ' ')" 'b:12345678901234567890123 b:ä'
   assert_equal "$(kv-get b:12345678901234567890123)" "$first"
   assert_equal "$(jq .record bad | paste -sd ' ')" '3 4 5 6 7 8'
