@@ -42,7 +42,7 @@ are logged as _admin\_change_. A coordinator enforces a change as soon as it has
 as *kv-member*(1) does, and exit 0 even if a member still lacks it.
 
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
-While a member runs a version before 0.6.0, *remove* warns that the key is not remembered. A *kv-access* of such a version readmits any key.
+While a member runs a version before 0.6.0, *remove* warns that the key is not remembered, unless it removes its own key. A *kv-access* of such a version readmits any key.
 
 *list*, the default action, prints the clients with their public keys.
 

@@ -256,6 +256,8 @@ Result<ExitCode> remove_client(Session& session, const std::string& name,
       ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
           .front()
           .and_then(map_in);
+  // An admin who has removed its own key may no longer ask.
+  if (!agreed && agreed.error().kind == ErrorKind::denied) return ExitCode::done;
   if (!agreed || agreed->epoch < changed.epoch)
     messages.say(
         "warning: the key is revoked, but no member has confirmed that it is remembered: take it "
