@@ -37,6 +37,8 @@ UNCOUNTED_CALLS = re.compile(
 # Daemons make a new connection every few seconds, and its handshake costs as much as dozens of requests.
 HANDSHAKE_CALL = re.compile(r"cfn=crypto_box(_keypair|_beforenm|(_open)?(_easy)?)$")
 FRAME_FUNCTION = "kv::FrameBuilder::take("
+# It encodes Hello and HelloDone.
+PROBE_FUNCTION = "void kv::encode_message<kv::msg::Hello"
 
 # A case has a name, the program that sends its requests, and that program's arguments. Each read follows the
 # write of its keys. A client remembers batches for some seconds, so the single requests come first.
@@ -78,17 +80,19 @@ def toolchain():
 def read_profile(path, with_handshakes):
     """Returns the counts in a file of callgrind, by measure."""
     counts = collections.Counter()
-    is_counted = builds_frame = is_inclusive = is_sodium = is_handshake = False
+    is_counted = builds_frame = builds_probe = is_inclusive = is_sodium = is_handshake = False
     for line in path.read_text().splitlines():
         if line.startswith("fn="):
             is_counted = not UNCOUNTED_CALLS.search(line)
             is_sodium = line.startswith("fn=crypto_")
         elif line.startswith("cfn="):
             builds_frame = line.startswith("cfn=" + FRAME_FUNCTION)
+            builds_probe = line.startswith("cfn=" + PROBE_FUNCTION)
             is_handshake = not is_sodium and HANDSHAKE_CALL.match(line)
         elif line.startswith("calls="):
             is_inclusive = True
             counts["frames"] += int(line[6:].split()[0]) if builds_frame else 0
+            counts["probes"] += int(line[6:].split()[0]) if builds_probe else 0
         elif line[:1].isdigit():
             if is_counted and not is_inclusive:
                 _, instructions, calls, *_ = line.split() + ["0", "0"]
@@ -200,7 +204,7 @@ class CountedCluster:
             self.tick()
             self.send("client", "put", "default", 1, 16)
             samples.append(self.count_during("idle", lambda: time.sleep(2)))
-        for kind, measure in itertools.product((*DAEMONS, "client"), MEASURES):
+        for kind, measure in itertools.product((*DAEMONS, "client"), (*MEASURES, "probes")):
             self.idle[kind, measure] = min(counts[kind][measure] / seconds for seconds, counts in samples)
 
     def tick(self):
@@ -234,8 +238,17 @@ class CountedCluster:
         requests = arguments[-2] * arguments[-1]
         if name.endswith("scatter"):
             return {(sender, "frames"): counts[sender]["frames"] / requests}
-        return {(kind, measure): (counts[kind][measure] - seconds * self.idle[kind, measure]) / requests
-                for kind in (sender, "kv-coordinator", "kv-node") for measure in MEASURES}
+        result = {}
+        for kind in (sender, "kv-coordinator", "kv-node"):
+            busy = {measure: counts[kind][measure] - seconds * self.idle[kind, measure]
+                    for measure in (*MEASURES, "probes")}
+            # A coordinator probes all kv-nodes if one takes 50 ms, as a batch does under callgrind on a slow machine.
+            # Each probe and each answer has a frame, with its share of the system calls.
+            if name.endswith("batch") and 0 < busy["probes"] < busy["frames"]:
+                busy["system calls"] *= 1 - busy["probes"] / busy["frames"]
+                busy["frames"] -= busy["probes"]
+            result |= {(kind, measure): busy[measure] / requests for measure in MEASURES}
+        return result
 
 
 def read_budgets():
