@@ -41,7 +41,7 @@ class RegisterHandover {
 
   /// Returns true if a request that went to `leader` now could overtake an earlier one for the key.
   bool must_hold(const std::string& name, std::optional<MemberNumber> leader) const;
-  /// Keeps the request until the earlier ones have ended. REQUIRES: must_hold().
+  /// Keeps the request until the earlier ones have ended. REQUIRES: has_requests().
   void hold(const std::string& name, PeerId client, RegisterRequest request);
   using Held = std::vector<std::pair<PeerId, RegisterRequest>>;
   /// Returns the held requests that may go on, in their order. Call it after on_tick().

@@ -61,3 +61,19 @@ setup() {
   assert_file_exists stage/usr/local/share/t/t.cc
   assert_equal "$(<build/meson-logs/install-log.txt)" earlier
 }
+
+@test "a tool that the quickstart has left out is built once, although an older one is installed" {
+  local checkout=$BATS_TEST_TMPDIR/checkout
+  mkdir -p "$checkout"/{scripts,bin,build/bin,installed}
+  cp "$project"/scripts/{kv,lib.sh} "$checkout/scripts"
+  cd "$checkout"
+  touch meson.build bin/kv-fsck.cc
+  printf '#!/bin/sh\necho old\n' | tee build/bin/kv-get >installed/kv-fsck
+  # shellcheck disable=SC2016 # The mock expands it.
+  printf '#!/bin/sh\necho "$1" >>targets\nsed s/old/new/ installed/kv-fsck >"build/$1"\nchmod +x "build/$1"\n' >scripts/build
+  chmod +x build/bin/kv-get installed/kv-fsck scripts/build
+  for _ in 1 2; do
+    assert_equal "$(PATH=$PWD/installed:$PATH KV_BIN='' scripts/kv fsck)" new
+  done
+  assert_equal "$(<targets)" bin/kv-fsck
+}

@@ -7,6 +7,7 @@ setup() {
   cd "$BATS_TEST_TMPDIR" || return 1
   mkdir -p mocks tree/{scripts,tests,bin,daemons,examples,libkv}
   cp "$project/scripts/lib.sh" tree/scripts
+  export XDG_CACHE_HOME=$PWD/cache
   cp "$project"/tests/{lint_test,tidy_test,linters.sh} tree/tests
   # A mock linter finds fault with each file that has the word "fault".
   cat >mocks/clang-format <<'END'
@@ -84,7 +85,7 @@ make_history() {
   commit
   assert_exit 0 tests/tidy_test --mark
   assert_equal "$(git rev-list --count HEAD)" 3
-  rm -r build-tidy
+  rm -rf "$XDG_CACHE_HOME"
   CI=true assert_exit 0 tests/tidy_test
   grep -qx 'ok 1 - no compiled file has changed' out
   # The mark does not vouch for other content.
