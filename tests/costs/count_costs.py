@@ -242,8 +242,8 @@ class CountedCluster:
         for kind in (sender, "kv-coordinator", "kv-node"):
             busy = {measure: counts[kind][measure] - seconds * self.idle[kind, measure]
                     for measure in (*MEASURES, "probes")}
-            # A coordinator probes all kv-nodes if one takes 50 ms, as a batch does under callgrind on a slow machine.
-            # Each probe and each answer has a frame, with its share of the system calls.
+            # A coordinator probes all kv-nodes if one takes 50 ms, as a batch does under callgrind on a slow
+            # machine. Each probe and each answer has a frame, with its share of the system calls.
             if name.endswith("batch") and 0 < busy["probes"] < busy["frames"]:
                 busy["system calls"] *= 1 - busy["probes"] / busy["frames"]
                 busy["frames"] -= busy["probes"]
