@@ -186,8 +186,8 @@ unquoted cells are dropped, with a warning. Other files, and all tab-separated o
 
 Without *--header*, every row is a record. With *--header*, *kv-put* makes these guesses, and reports each on stderr:
 
-- It skips titles above the header: rows with a single cell, and a first row such as _Sales, March_ if the next row is wider.
-  If that row is only likely to be a title, the input is refused.
+- It skips empty rows and titles above the header: rows with text in one cell only, and a first row such as _Sales, March_
+  if the next row is wider. If that row is only likely to be a title, the input is refused.
 - It skips rows that repeat the header, as in concatenated files.
 - It rejects the row after the header if that looks like a second header, such as dashes, or words above numeric columns.
 

@@ -119,6 +119,7 @@ class CsvReader final : public RecordReader {
   Status parse(BytesView text) {
     const auto keep = [this](CsvRow& row) {
       const bool is_blank = row.width() == 0 || row.raw.find_first_not_of(' ') == std::string::npos;
+      if (is_blank && row.cells.size() > 1 && empty_cells_line_ == 0) empty_cells_line_ = row.line;
       if (is_blank && !row.is_too_long) return;
       for (std::string& cell : row.cells) {
         if (encoding_ != CsvEncoding::utf8) cell = to_utf8(cell, encoding_);
@@ -237,13 +238,19 @@ class CsvReader final : public RecordReader {
   Status take_header() {
     const auto header =
         std::ranges::find_if(rows_, [](const CsvRow& row) { return row.width() > 1; });
+    constexpr const char* kCure = "; if that is a record, give the columns names in this line";
+    if (header != rows_.end() && header == rows_.begin() && empty_cells_line_ != 0 &&
+        empty_cells_line_ < header->line)
+      warn(place_text(empty_cells_line_) + ": skipped as empty; the header is " +
+           place_text(header->line) + kCure);
     for (auto titles = header != rows_.end() ? header - rows_.begin() : 0; titles > 0; --titles) {
       const std::string place = place_text(rows_.front().line);
       if (rows_.front().cells.size() > 1 && header->width() == 2)
         return fail(ErrorKind::invalid, place +
                                             ": may be a title, or a row with an empty cell: name "
                                             "both columns in the first line");
-      warn(place + ": skipped as a title; the header is " + place_text(header->line));
+      warn(place + ": skipped as a title; the header is " + place_text(header->line) +
+           (rows_.front().cells.size() > 1 ? kCure : ""));
       rows_.pop_front();
     }
     if (rows_.empty())
@@ -409,6 +416,7 @@ class CsvReader final : public RecordReader {
   std::string key_, object_;
   RecentKeys recent_keys_;
   uint64_t repeated_keys_ = 0, second_header_line_ = 0, unterminated_line_ = 0;
+  uint64_t empty_cells_line_ = 0;  ///< The first row that has only separators.
   bool has_skipped_header_ = false, has_padded_key_ = false, has_short_row_ = false;
   std::vector<std::string> names_;
   std::vector<std::string> members_;  ///< The names in the JSON object, if the value is one.
