@@ -27,7 +27,7 @@ A client connects a DEALER socket to the daemon's ROUTER socket at _ipc:///path_
 The security mechanism is NULL, or CURVE (rfc.zeromq.org/spec/26) over tcp if the cluster has a key, which it needs to listen
 beyond the loopback. *kv-access*(1) prints the cluster's public key and the client's _secret\_key_ in hexadecimal. Set the former
 as ZMQ\_CURVE\_SERVERKEY, and derive the client's key pair from the latter with *zmq\_curve\_public*(3). An unknown client cannot
-connect.
+connect, and gets the ERROR _400_. A coordinator that has no cluster map yet answers _500_; try again later.
 
 To implement ZMTP yourself (rfc.zeromq.org/spec/37), send the 64-byte greeting and a READY command with the socket type DEALER.
 Wait for the peer's READY before the first message, or libzmq closes the connection. Answer PING with PONG.

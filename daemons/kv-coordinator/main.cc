@@ -27,7 +27,10 @@ class CoordinatorDaemon final : public kv::Daemon {
   explicit CoordinatorDaemon(const kv::DaemonWorld& world)
       : clock_(world.environment.clock),
         service_(world.environment, world.transport, world.self, settings_of(world)) {
-    world.admit([this](kv::BytesView key) { return service_.accepts_key(key); });
+    world.admit([this](kv::BytesView key) {
+      if (!service_.knows_clients()) return kv::KeyVerdict::not_known_yet;
+      return service_.accepts_key(key) ? kv::KeyVerdict::accepted : kv::KeyVerdict::rejected;
+    });
   }
   kv::LoopHandler& handler() override { return service_; }
   kv::Status stop(kv::EventLoop& loop) override {

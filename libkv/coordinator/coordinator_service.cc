@@ -223,7 +223,6 @@ struct CoordinatorService::CpStep {
 };
 
 bool CoordinatorService::accepts_key(BytesView key) {
-  if (!watch_.map()) return false;
   if (watch_.map()->client(std::string(key)) != nullptr) return true;
   denials_.note("(unknown)", "a connection has a key that kv-access does not list",
                 environment_.clock.now());

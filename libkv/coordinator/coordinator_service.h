@@ -93,7 +93,10 @@ class CoordinatorService final : public LoopHandler {
   /// Answers what is still open, for a stop that finishes cleanly.
   void abandon_all();
 
+  /// Returns false until the first cluster map has arrived.
+  bool knows_clients() const { return watch_.map() != nullptr; }
   /// Returns true if the cluster map has a client with this public key. Otherwise logs the denial.
+  /// REQUIRES: knows_clients().
   bool accepts_key(BytesView key);
 
  private:

@@ -118,17 +118,19 @@ void ZmqDoor::on_tick(Instant now) {
 
 // --- Keys ---------------------------------------------------------------------------------------
 
-/// The user's name by which a connection is known, or nothing: it is refused. The request is
-/// version, id, domain, address, identity, mechanism, and of CURVE the client's public key.
-std::string ZmqDoor::verdict_on(const std::vector<std::string>& request) const {
+/// Sets `*user` to the name by which an accepted connection is known. The request is version, id,
+/// domain, address, identity, mechanism, and of CURVE the client's public key.
+KeyVerdict ZmqDoor::verdict_on(const std::vector<std::string>& request, std::string* user) const {
   constexpr size_t kParts = 7, kMechanism = 5, kKey = 6;
-  if (options_.keys.is_none()) return std::string(kMember);
-  if (request.size() != kParts || request[kMechanism] != "CURVE") return {};
+  *user = kMember;
+  if (options_.keys.is_none()) return KeyVerdict::accepted;
+  if (request.size() != kParts || request[kMechanism] != "CURVE") return KeyVerdict::rejected;
   const std::string& key = request[kKey];
   const auto is_it = [&key](const KeyPair& keys) { return key == keys.public_key; };
   if (is_it(options_.keys) || std::ranges::any_of(options_.other_keys, is_it))
-    return std::string(kMember);
-  return admission_ && admission_(key) ? key_text(key) : "";
+    return KeyVerdict::accepted;
+  *user = key_text(key);
+  return admission_ ? admission_(key) : KeyVerdict::rejected;
 }
 
 void ZmqDoor::answer_questions() {
@@ -138,8 +140,14 @@ void ZmqDoor::answer_questions() {
   while (receive_part(socket, &part)) {
     std::vector<std::string> request{part.to_string()};
     while (part.more() && receive_part(socket, &part)) request.push_back(part.to_string());
-    std::string user = verdict_on(request);
-    if (!user.empty()) {
+    std::string user;
+    const KeyVerdict verdict = verdict_on(request, &user);
+    const char* status = "200";
+    if (verdict != KeyVerdict::accepted) {
+      // libzmq sends the client nothing for 300, the code of a temporary failure, so it would wait.
+      status = verdict == KeyVerdict::rejected ? "400" : "500";
+      user.clear();
+    } else {
       take_arrivals();  // It is among them.
       const std::string& address = request[kAddress];
       // The address may end in the name of an interface.
@@ -148,8 +156,7 @@ void ZmqDoor::answer_questions() {
       user.insert(0, std::to_string(ticket) + "@" + std::to_string(now.count()) + " ");
     }
     const std::string id = request.size() > 1 ? request[1] : "";
-    const std::array<std::string, 6> answer = {"1.0", id,   user.empty() ? "400" : "200",
-                                               "",    user, ""};
+    const std::array<std::string, 6> answer = {"1.0", id, status, "", user, ""};
     for (size_t i = 0; i < answer.size(); ++i)
       if (send_part(socket, zmq::message_t(answer[i]), i + 1 < answer.size()) != Sent::done) break;
   }

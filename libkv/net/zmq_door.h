@@ -18,8 +18,10 @@
 
 namespace kv {
 
-/// Returns true if a client with this public key may connect.
-using Admission = std::function<bool(BytesView key)>;
+enum class KeyVerdict : uint8_t { accepted, rejected, not_known_yet };
+
+/// Decides whether a client with this public key may connect.
+using Admission = std::function<KeyVerdict(BytesView key)>;
 
 class ZmqDoor {
  public:
@@ -67,7 +69,7 @@ class ZmqDoor {
  private:
   void answer_questions();
   void close_dismissed();
-  std::string verdict_on(const std::vector<std::string>& request) const;
+  KeyVerdict verdict_on(const std::vector<std::string>& request, std::string* user) const;
 
   ZmqSockets& sockets_;
   const NetOptions& options_;

@@ -28,9 +28,11 @@ bool is_client_type(BytesView socket_type) {
   return socket_type == "ROUTER" || socket_type == "DEALER" || socket_type == "REQ";
 }
 
-/// libzmq says 400 where a key is not let in.
+/// The reason is a status code of ZAP (net/zmq_door.h).
 Error refusal(BytesView reason) {
   if (reason == "400") return {ErrorKind::denied, kKeyRejected};
+  if (reason == "500")
+    return {ErrorKind::unavailable, "the peer cannot check keys until it has the cluster map"};
   return {ErrorKind::denied, "the peer refuses: " + shown_zmtp_text(reason)};
 }
 

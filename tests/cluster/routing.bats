@@ -175,6 +175,18 @@ http_status() {
   assert_exit "$status" "${as_client[@]}" kv-get --timeout 3s key
 }
 
+@test "a coordinator that lacks the map is unavailable, and denies no key" {
+  start_hosts 3 --partitions 4
+  kv-put key value
+  local first=${KV_ENDPOINT%%,*} daemon
+  for daemon in kv-gossip kv-coordinator; do kv-cluster kill 1 "$daemon"; done
+  kv-cluster start 1 kv-coordinator
+  assert_exit 3 "${as_client[@]}" kv-get --endpoint "$first" --timeout 2s key
+  assert_message 'cannot check keys until it has the cluster map'
+  kv-cluster start 1 kv-gossip
+  assert_exit 0 "${as_client[@]}" kv-get --endpoint "$first" --timeout 60s key
+}
+
 @test "a routed get crosses between hosts four times" {
   start_hosts 6 --partitions 32
   pairs 10000 value | tee records | kv-put --tsv --w all

@@ -74,7 +74,7 @@ struct NodeReport : DaemonReport {
   ReportedNumber syncs, sync_us_total, sync_us_recent;
 };
 
-/// What a kv-gossip tells another cluster about its own.
+/// A kv-gossip describes its cluster to another one with these fields.
 struct ClusterSummary {
   std::string cluster;
   std::string endpoint;  ///< Of its member's coordinator.
