@@ -134,23 +134,20 @@ inline bool lacks_time(const KeyState& state) {
   return (state.expiry || gets_expiry) && state.now == WallTime();
 }
 
-/// Sets the value and the expiry of a ClientPut or a TxnKey. Returns false if the expiry goes out
-/// as a time to live, so that only the cluster will know its exact moment.
+/// Sets the value and the expiry of a ClientPut or a TxnKey.
 template <typename Write>
-bool store_state(KeyState& state, Write* write) {
-  if (!state.exists()) return true;
+void store_state(KeyState& state, Write* write) {
+  if (!state.exists()) return;
   write->value = SharedBytes(encode_value(state.value));
   apply_cache_ttl(&state);
   if (!state.expiry) {
     if (state.cache_ttl > Duration()) write->expires_at = state.cache_expiry;
-    return true;
+    return;
   }
   const std::chrono::microseconds left = state.expiry->at - state.now;
   write->ttl = std::clamp<std::chrono::microseconds>(
       left, 1us, std::chrono::duration_cast<std::chrono::microseconds>(kTtlMax));
-  if (state.expiry->is_relative && write->ttl == left) return false;
-  write->expires_at = state.expiry->at;
-  return true;
+  if (!state.expiry->is_relative || write->ttl != left) write->expires_at = state.expiry->at;
 }
 
 /// Returns true if the step replaces its key, so that it does not depend on the key's state. In a

@@ -12,8 +12,6 @@ namespace kv::redis {
 
 namespace {
 
-/// After a conflict, a key is read before each write for so long.
-constexpr Duration kContendedTime = 100ms;
 /// The pause for other gateways is short, because the key's reads wait, too.
 constexpr Duration kYieldTime = 3ms;
 /// Other connections' writes wait so long for a transaction. It may be waiting for an unavailable
@@ -267,7 +265,6 @@ Request KeyQueues::request_for(const Queue& queue) {
 /// so go_on() gives it a deadline in the past.
 void KeyQueues::on_deadline(Queue& queue, Instant now) {
   if (Reservation* reservation = queue.waiting.front().reservation) {
-    forget_known(queue);
     queue.task.wanted_bytes = 0;
     queue.waiting.pop_front();
     go_on(queue);
@@ -286,8 +283,6 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
 void KeyQueues::begin(Queue& queue) {
   tasks_.start(queue.task);
   queue.streak.begin_try(link_.now());
-  std::optional<Known> known = std::exchange(queue.known, std::nullopt);
-  if (known) known->share.reset();
   if (KeyState state = empty_state(queue.keyspace());
       begins_by_overwriting(queue.waiting.front().operation, state)) {
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
@@ -295,15 +290,6 @@ void KeyQueues::begin(Queue& queue) {
     // It has no replies if it has failed, or has become a transaction.
     if (queue.batch > 0 && !first.replies.empty() && !first.replies.front().is_error())
       return put(queue, std::move(state), std::nullopt);
-  } else if (known) {
-    known->state.now = link_.wall();
-    run_batch(queue, queue.waiting.size(), known->version, known->state);
-    if (known->state.writes > 0) return put(queue, std::move(known->state), known->version);
-    if (KV_PLANTED(answer_from_a_remembered_value)) {
-      finish_batch(queue, known->version);
-      return go_on(queue);
-    }
-    decoded_.keep(queue.name, known->stored.view(), std::move(known->state.value));
   }
   queue.has_own_turn() ? get(queue) : go_on(queue);
 }
@@ -405,22 +391,14 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   }
   auto request = request_for<msg::ClientPut>(queue);
   request.tombstone = !state.exists();
-  const bool is_known_exactly = store_state(state, &request);
+  store_state(state, &request);
   request.condition = version ? ConditionKind::version : ConditionKind::none;
   request.version = version.value_or(Version());
-  state.writes = 0;
   WriteSize size(request.value.size());
   for (size_t i = 0; i < queue.batch; ++i)
     size.add(queue.waiting[i].operation, queue.waiting[i].outcome);
   if (!tasks_.start_write(queue.task, size)) return go_on(queue);
-  std::shared_ptr<void> share;
-  if (is_known_exactly &&
-      tasks_.take_spare_memory(decoded_bytes(state.value) + request.value.size(), &share)) {
-    decoded_.forget(queue.name);
-    queue.known = Known{std::move(state), request.value, {}, std::move(share)};
-  } else {
-    decoded_.keep(queue.name, request.value.view(), std::move(state.value));
-  }
+  decoded_.keep(queue.name, request.value.view(), std::move(state.value));
   ++counters_.puts;
   if (KV_PLANTED(redis_mislabel_decoded_values))
     return link_.send(request, [this, &queue, stored = request.value](const ClientReply& reply) {
@@ -435,11 +413,8 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
 
 void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   const Instant now = link_.now();
-  const std::optional<Version> version = version_in(done.context);
-  if (done.answer != Answer::ok || !version || now < queue.contended_until) queue.known.reset();
   if (done.answer == Answer::conflict) {
     ++counters_.conflicts;
-    queue.contended_until = now + kContendedTime;
     queue.streak.end();
   } else if (done.answer == Answer::denied && queue.batch > 1 && is_size_limit_text(done.detail)) {
     queue.unbatched_until = now + limit_.timeout;
@@ -448,12 +423,8 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
     if (!KV_PLANTED(repeat_unknown_puts))
       fail_batch(queue, cluster_error(done.answer, done.detail));
   } else {
-    if (queue.known) queue.known->version = version.value_or(Version());
-    finish_batch(queue, version.value_or(Version()));
-    if (const Duration pause = queue.streak.next_pause(now, kYieldTime); pause > Duration()) {
-      forget_known(queue);
-      return go_on(queue, pause);
-    }
+    finish_batch(queue, version_in(done.context).value_or(Version()));
+    return go_on(queue, queue.streak.next_pause(now, kYieldTime));
   }
   go_on(queue);
 }
@@ -507,19 +478,11 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
   std::ranges::move(again, std::front_inserter(queue.waiting));
 }
 
-/// The next batch begins with a get, but need not decode the value again.
-void KeyQueues::forget_known(Queue& queue) {
-  if (queue.known)
-    decoded_.keep(queue.name, queue.known->stored.view(), std::move(queue.known->state.value));
-  queue.known.reset();
-}
-
 /// Schedules the queue's next batch, or destroys the queue if nothing is left in it.
 void KeyQueues::go_on(Queue& queue, Duration pause) {
   tasks_.release(queue.task);
   shorten_batch(queue, 0);
   if (queue.waiting.empty()) {
-    forget_known(queue);
     if (queue.line.empty()) queues_.erase(std::string(std::move(queue.name)));
     return;
   }

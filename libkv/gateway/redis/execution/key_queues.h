@@ -5,8 +5,6 @@
 //    ▲                    └─ put if the version is the same ─┬─ ok ─▶ reply
 //    └────────────────────────────── conflict ───────────────┘
 //
-// - After a put, the next batch runs on the value just stored, without a get. If that batch changes
-//   nothing, no put has checked the value, so it is run again after a get.
 // - Outside a cache, a batch that begins by overwriting the key needs no get and no condition.
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
@@ -114,21 +112,13 @@ class KeyQueues {
     std::optional<Instant> stalls_at = {};
     bool is_timed = false;  ///< It has an entry in stalls_.
   };
-  struct Known {
-    KeyState state;
-    SharedBytes stored;  ///< The encoding of its value.
-    Version version;
-    std::shared_ptr<void> share;  ///< Of the memory for writes.
-  };
   struct Queue {
     std::string name;             ///< The keyspace, a NUL, and the key.
     std::list<Place> line;        ///< A reservation stays here until it is finished.
     std::deque<Waiting> waiting;  ///< A reservation stays here until it has its turn.
     size_t batch = 0;             ///< So many of them have run, and wait for the put.
-    std::optional<Known> known;
     Tasks::Task task;
     WriteStreak streak;
-    Instant contended_until{};
     Instant unbatched_until{};  ///< A batch was denied, perhaps for only one of its operations.
 
     BytesView keyspace() const { return task.keyspace; }
@@ -147,7 +137,6 @@ class KeyQueues {
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                        KeyOperation operation, Instant deadline);
   void run_past_lines(const std::string& keyspace, BulkFeeder::Bulk bulk);
-  void forget_known(Queue& queue);
   void on_deadline(Reservation& reservation, Instant now);
   void begin(Reservation& reservation);
   void go_on(Reservation& reservation, Duration pause = {});

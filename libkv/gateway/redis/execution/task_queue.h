@@ -93,13 +93,6 @@ class TaskQueue {
     if (!task.share) task.wanted_bytes = bytes;
     return task.share != nullptr;
   }
-  /// Takes memory for a cache, if there is plenty. It counts until `share` is destroyed.
-  bool take_spare_memory(size_t bytes, std::shared_ptr<void>* share) {
-    if (bytes <= thresholds.redis_uncounted_write_bytes) return true;
-    if (!lacking_memory_.empty() || !memory_.can_spare(bytes)) return false;
-    *share = memory_.take_now(bytes);
-    return true;
-  }
   void release(Task& task) { task.share.reset(); }
 
   size_t held_bytes() const { return memory_.used(); }

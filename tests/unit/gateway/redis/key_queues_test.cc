@@ -77,14 +77,14 @@ class KeyQueuesTest : public ::testing::Test {
   using Replies = std::vector<std::string>;
 };
 
-TEST_F(KeyQueuesTest, WaitingCommandsShareOnePutAndTheNextBatchNeedsNoGet) {
+TEST_F(KeyQueuesTest, WaitingCommandsShareOneGetAndOnePut) {
   for (int i = 0; i < 3; ++i) add({"incr", "k"});
   step();
   add({"incr", "k"});
   finish();
   EXPECT_EQ(replies_, (Replies{"1", "2", "3", "4"}));
-  EXPECT_EQ(queues_.counters().gets, 1u);
-  EXPECT_EQ(queues_.counters().puts, 2u);
+  EXPECT_EQ(queues_.counters().gets, 2U);
+  EXPECT_EQ(queues_.counters().puts, 2U);
 }
 
 TEST_F(KeyQueuesTest, AConflictRunsTheBatchAgain) {
