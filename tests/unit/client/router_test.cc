@@ -336,6 +336,41 @@ TEST(Router, ABatchIsSpreadWhileItsCoordinatorIsSaturated) {
   EXPECT_EQ(client.load().size(), 1U) << "other clients do";
 }
 
+// A client's own change of order has effects that look like further reasons to spread its batches.
+TEST(Router, ABatchBecomesWholeAgainAfterAnySeriesOfReasonsToSpread) {
+  std::set<size_t> seen_writers;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    RoutedClient client(routed_map(3), {.enabled = true}, seed);
+    Random random(seed);
+    uint64_t saturated_quarters = 0;
+    client.alter = [&](msg::Routes& routes) {
+      routes.is_saturated = random.below(4) < saturated_quarters;
+    };
+    client.load();
+    for (int phase = 0; phase < 12; ++phase) {
+      saturated_quarters = random.below(2) * random.below(5);
+      client.waiting = size_t{2} << random.below(8);
+      client.probe_delay = 1ms * (random.below(2) * random.below(30));
+      client.hands_on = random.below(2) == 0;
+      const auto keys = static_cast<unsigned>(1 + random.below(400));
+      for (auto puts = static_cast<unsigned>(random.below(2000)); puts > 0; --puts) {
+        ASSERT_NE(client.run(request_for<msg::ClientPut>(puts % keys, "cp")), 0);
+        client.pass(3ms);
+      }
+      if (client.waiting == 64) seen_writers.insert(writers_of(client, "cp"));
+    }
+    EXPECT_EQ(client.setbacks, 0U);
+    saturated_quarters = 0;
+    client.probe_delay = {};
+    client.hands_on = false;
+    client.waiting = 64;
+    client.load(7000, 10ms);
+    EXPECT_EQ(writers_of(client, "cp"), 1U);
+  }
+  EXPECT_TRUE(seen_writers.contains(1) && seen_writers.contains(3));
+}
+
 TEST(Router, SingleReportsOfSaturationDoNotKeepABatchSpread) {
   RoutedClient client(routed_map(3));
   client.load();
