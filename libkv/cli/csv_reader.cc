@@ -236,8 +236,9 @@ class CsvReader final : public RecordReader {
   }
 
   Status take_header() {
-    const auto header =
-        std::ranges::find_if(rows_, [](const CsvRow& row) { return row.width() > 1; });
+    const auto header = std::ranges::find_if(rows_, [this](const CsvRow& row) {
+      return (options_.csv.verbatim ? row.cells.size() : row.width()) > 1;
+    });
     constexpr const char* kCure = "; if that is a record, give the columns names in this line";
     if (header != rows_.end() && header == rows_.begin() && empty_cells_line_ != 0 &&
         empty_cells_line_ < header->line)

@@ -274,6 +274,14 @@ class TsvReader final : public LineReader {
   std::string value_;
 };
 
+/// Returns true if the line begins like those of rejects_line().
+bool is_rejects_line(BytesView line) {
+  constexpr BytesView kStart = "{\"record\":";
+  if (!line.starts_with(kStart)) return false;
+  line.remove_prefix(std::min(line.find_first_not_of("0123456789", kStart.size()), line.size()));
+  return line.starts_with(",\"reason\":");
+}
+
 class JsonLinesReader final : public LineReader {
  public:
   // A byte may be written as \u00xx, six characters; room for other members beside.
@@ -318,7 +326,10 @@ class JsonLinesReader final : public LineReader {
     if (!parsed) {
       auto advice = advice_for_export(line);
       if (!advice && !options_.keys_only && parsed.error().what.starts_with("no \"key\""))
-        advice = "kv-put --key-column FIELD stores each object under one of its fields";
+        advice = is_rejects_line(line)
+                     ? "this was malformed in the first input: extract it with jq -r '.raw // "
+                       "empty', correct it, and load it with the first options"
+                     : "kv-put --key-column FIELD stores each object under one of its fields";
       return bad(parsed.error().what + (advice ? "; " + *advice : ""), line);
     }
     parsed_ = std::move(*parsed);
@@ -338,6 +349,8 @@ class JsonLinesReader final : public LineReader {
  private:
   ReadRecord parse_object(BytesView line) {
     const CsvOptions& fields = options_.csv;
+    if (fields.key_column == "key" && !fields.value_column && is_rejects_line(line))
+      return bad("the line is from a file of --rejects: retry it without --key-column", line);
     auto parsed = parse_keyed_object(line, *fields.key_column, fields.value_column);
     if (!parsed) return bad(parsed.error().what, line);
     parsed_ = std::move(*parsed);

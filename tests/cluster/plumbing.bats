@@ -714,6 +714,18 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   assert_exit 0 kv-put --jsonl --rejects other <bad
 }
 
+@test "a retry of rejects keeps --ttl, and never stores the reasons as values" {
+  use_shared_cluster 1 --partitions 8
+  local late=$KV_KEYSPACE-late
+  printf '{"id":1}\n{"name":"b"}\n' >objects
+  assert_exit 2 kv-put --jsonl --key-column id --ttl 1h --keyspace "$late" --rejects bad <objects
+  assert_exit 2 kv-put --jsonl <bad
+  grep -qF "jq -r '.raw // empty'" err
+  assert_exit 2 kv-put --jsonl --key-column key <bad
+  grep -q 'retry it without --key-column' err
+  kv-scan --jsonl | jq -e '.value == "{\"id\":1}" and has("expiry")'
+}
+
 @test "what is stored is its owner's alone" {
   use_shared_cluster
   kv-put secret value

@@ -201,6 +201,10 @@ class BulkPut {
            reason, code);
     KeyValue record{sent.key.view(), sent.value.view()};
     if (sent.context) record.context = *sent.context;
+    // A retry without --ttl must not store the value for good.
+    const std::string option_ttl =
+        std::to_string(std::chrono::ceil<std::chrono::milliseconds>(options_.ttl).count()) + "ms";
+    if (options_.ttl > Duration()) record.ttl = option_ttl;
     if (sent.ttl) record.ttl = *sent.ttl;
     if (sent.expiry) record.expiry = *sent.expiry;
     keep(rejects_line({sent.place, reason, record, options_.tombstones}));

@@ -141,6 +141,9 @@ TEST(Csv, TitlesAndFurtherHeadersAreNotStored) {
             (Lines{"!2", "1=ann", "2=bob"}));
   EXPECT_TRUE(csv_warns("item,weight\nname,kg\na,1\nb,2\n", "second header", header));
   EXPECT_TRUE(csv_warns("id,name\n1,ann\n2,bob\n", "--header"));
+  EXPECT_EQ(
+      read_csv("id,,\nann,x,y\n", {.header = true, .value_column = "2", .verbatim = true}).size(),
+      1U);
   for (const std::string first : {",,", "id,,"})
     EXPECT_TRUE(csv_warns(first + "\nann,x,y\nbob,c,d\n", "line 2; if that is a record", header));
 }
