@@ -310,6 +310,11 @@ Result<uint64_t> choose_keyspace(Session& session, const ImportOptions& options,
   KV_ASSIGN(const Report all,
             list_keyspaces(session.client(), session.clock(), session.settings().timeout));
   const Result<Report> keyspace = keyspace_of(all, name);
+  if (keyspace && has_ttl(*keyspace))
+    return fail(ErrorKind::invalid,
+                "keyspace " + name +
+                    " has a ttl, so no key could be without an expiry: import into one that has "
+                    "none. A cache needs no import, and fills again");
   const std::string objection = keyspace ? unfit_for_redis(*keyspace) : no_redis_keyspace(name);
   if (!objection.empty()) return fail(ErrorKind::invalid, objection);
   return number_at(*keyspace, {"id"});
