@@ -723,7 +723,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   grep -qF "jq -r '.raw // empty'" err
   assert_exit 2 kv-put --jsonl --key-column key <bad
   grep -q 'retry it without --key-column' err
-  kv-scan --jsonl | jq -e '.value == "{\"id\":1}" and has("expiry")'
+  kv-scan --jsonl --expiry | jq -e '.value == "{\"id\":1}" and .expiry != null'
 }
 
 @test "what is stored is its owner's alone" {

@@ -283,8 +283,8 @@ END
   assert_exit 7 kv-import-redis "$real"
   grep -q -- --password-file err
   assert_exit 2 kv-import-redis "$real" --password-file password --keyspace default
-  kv-keyspace create "$KV_KEYSPACE-cache" --kind cp --ttl 7d
-  assert_exit 2 kv-import-redis "$real" --password-file password --keyspace "$KV_KEYSPACE-cache"
+  kv-keyspace create cache --kind cp --ttl 7d
+  assert_exit 2 kv-import-redis "$real" --password-file password --keyspace cache
   assert_message 'import into one that has none'
   assert_exit 1 kv-import-redis "$real" --password-file password
   diff - out <<'END'
