@@ -171,6 +171,15 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     return end_round();
   }
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
+  // The delete of a missing key makes no new version, so a WATCH would not notice that one
+  // operation has created the key and another has deleted it.
+  for (size_t i = 0; i < keys_.size() && batch_.size() > 1; ++i) {
+    const auto& siblings = records[i].record.siblings;
+    const bool was_missing = std::ranges::all_of(siblings, &Sibling::tombstone);
+    if (!was_missing || !keys.is_written(keys_[i]) || keys.use(keys_[i]).exists()) continue;
+    runs_singly_ = true;
+    return end_round();
+  }
   commit(keys, versions);
 }
 

@@ -85,6 +85,28 @@ TEST_F(KeyTransactionTest, AChangeOfAWatchedKeyJustBeforeTheCommitAbortsIt) {
   EXPECT_EQ(cluster_.values, (Values{{"b", "theirs"}}));
 }
 
+TEST_F(KeyTransactionTest, AWatchNoticesAKeyThatOneBatchCreatesAndDeletes) {
+  const auto on_two_keys = [](const std::string& call) {
+    return "eval \"return redis.call(" + call + ")\" 2 a b";
+  };
+  const std::vector<std::vector<std::string>> batches = {
+      {"incr a", "get a", "del a"},
+      {"set a 1", "get a", "del a"},
+      {on_two_keys("'incr', 'a'"), on_two_keys("'get', 'a'"), on_two_keys("'del', 'a'")}};
+  for (const std::vector<std::string>& batch : batches) {
+    run("watch a");
+    std::vector<std::shared_ptr<Conversation>> others;
+    for (const std::string& command : batch) {
+      others.push_back(std::make_shared<Conversation>(shared_, 2 + others.size(), [] {}));
+      others.back()->receive(command + "\n");
+      others.back()->advance();
+    }
+    for (int i = 0; i < 20; ++i) step();
+    EXPECT_EQ(others[1]->output(), "$1\r\n1\r\n") << batch[0];
+    EXPECT_EQ(run("multi\nget a\nexec"), "+OK +QUEUED *-1") << batch[0];
+  }
+}
+
 TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {
   run("rpush a x y");
   send("rpoplpush a b\nrenamenx a b");

@@ -85,7 +85,9 @@ class TransactionalCluster final : public ClusterLink {
     size_t bytes = 0;
     for (const msg::TxnKey& each : keys) {
       const std::string key(each.key.view());
-      if (writes(each)) store(key, each.value.view());
+      // As in the cluster, the delete of a missing key makes no new version.
+      if (writes(each) && (each.action != msg::TxnAction::remove || values.contains(key)))
+        store(key, each.value.view());
       if (each.action == msg::TxnAction::remove) values.erase(key);
       if (writes(each)) expiries[key] = each.expires_at;
       done.context = context_of(versions_[key]);
