@@ -113,9 +113,9 @@ A script that fails on the size limit of a key or value changes nothing. Neither
 replies with that error for each command, or with EXECABORT if the command was refused when it was queued. Any other MULTI can
 have the error among its replies, and its remaining commands have then taken effect.
 
-A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. AUTH, HELLO and the
-commands on whole databases are not allowed between MULTI and EXEC. SELECT is allowed there only for the database that is already
-selected.
+A write that changes nothing, such as an LTRIM that keeps all elements, may not abort a WATCH. Neither may one script or MULTI
+that creates a key and deletes it again. AUTH, HELLO and the commands on whole databases are not allowed between MULTI and EXEC.
+SELECT is allowed there only for the database that is already selected.
 
 # ORDER
 

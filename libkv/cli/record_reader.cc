@@ -326,10 +326,10 @@ class JsonLinesReader final : public LineReader {
     if (!parsed) {
       auto advice = advice_for_export(line);
       if (!advice && !options_.keys_only && parsed.error().what.starts_with("no \"key\""))
-        advice = is_rejects_line(line)
-                     ? "this was malformed in the first input: extract it with jq -r '.raw // "
-                       "empty', correct it, and load it with the first options"
-                     : "kv-put --key-column FIELD stores each object under one of its fields";
+        advice =
+            is_rejects_line(line)
+                ? "this record was malformed: correct it in the first input, and load it from there"
+                : "kv-put --key-column FIELD stores each object under one of its fields";
       return bad(parsed.error().what + (advice ? "; " + *advice : ""), line);
     }
     parsed_ = std::move(*parsed);

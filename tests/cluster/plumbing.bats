@@ -720,7 +720,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   printf '{"id":1}\n{"name":"b"}\n' >objects
   assert_exit 2 kv-put --jsonl --key-column id --ttl 1h --keyspace "$late" --rejects bad <objects
   assert_exit 2 kv-put --jsonl <bad
-  grep -qF "jq -r '.raw // empty'" err
+  grep -q 'correct it in the first input' err
   assert_exit 2 kv-put --jsonl --key-column key <bad
   grep -q 'retry it without --key-column' err
   kv-scan --jsonl --expiry | jq -e '.value == "{\"id\":1}" and .expiry != null'

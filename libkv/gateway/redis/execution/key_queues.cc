@@ -364,23 +364,24 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
 }
 
 /// The delete of a missing key makes no new version, so a WATCH would not notice a batch that
-/// creates the key and deletes it again. Such a batch ends with the operation that creates the key.
+/// creates the key and deletes it again. Such a batch ends before the last delete.
 void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version>& version,
                           KeyState& state) {
   const bool is_missing = !state.exists();
-  KeyState missing = is_missing ? state : KeyState();
-  const size_t until_it_exists = run_operations(queue, most, version, state);
-  if (!is_missing || state.exists() || until_it_exists == 0) return;
-  shorten_batch(queue, 0);
-  state = std::move(missing);
-  run_operations(queue, until_it_exists, version, state);
+  for (;;) {
+    KeyState missing = is_missing ? state : KeyState();
+    most = run_operations(queue, most, version, state);
+    if (!is_missing || state.exists() || most == 0) return;
+    shorten_batch(queue, 0);
+    state = std::move(missing);
+  }
 }
 
-/// Returns the number of operations after which the key first existed, or 0.
+/// Returns the number of operations after which the key last existed, or 0.
 size_t KeyQueues::run_operations(Queue& queue, size_t most, const std::optional<Version>& version,
                                  KeyState& state) {
   const Instant end = link_.now() + kBatchTimeMax;
-  size_t reply_bytes = 0, until_it_exists = 0;
+  size_t reply_bytes = 0, last_existing = 0;
   if (link_.now() < queue.unbatched_until) most = std::min<size_t>(most, 1);
   for (queue.batch = 0; queue.batch < most && reply_bytes < thresholds.redis_batch_reply_bytes;) {
     Waiting& next = queue.waiting[queue.batch];
@@ -393,11 +394,11 @@ size_t KeyQueues::run_operations(Queue& queue, size_t most, const std::optional<
                         (state.writes > 0 || operation.watched.begin()->second != version)};
     if (!next.outcome.is_aborted) run_operation(queue, next, state, &reply_bytes);
     ++queue.batch;
-    if (until_it_exists == 0 && state.exists()) until_it_exists = queue.batch;
+    if (state.exists()) last_existing = queue.batch;
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
   }
-  return until_it_exists;
+  return last_existing;
 }
 
 void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& version) {

@@ -87,6 +87,14 @@ TEST_F(KeyQueuesTest, WaitingCommandsShareOneGetAndOnePut) {
   EXPECT_EQ(queues_.counters().puts, 2U);
 }
 
+TEST_F(KeyQueuesTest, OverwritesBeforeADeleteStillShareAPut) {
+  for (int i = 0; i < 100; ++i) add({"set", "k", "v"});
+  add({"del", "k"});
+  finish();
+  EXPECT_EQ(replies_.back(), "1");
+  EXPECT_EQ(queues_.counters().puts, 2U);
+}
+
 TEST_F(KeyQueuesTest, AConflictRunsTheBatchAgain) {
   add({"incr", "k"});
   step();
