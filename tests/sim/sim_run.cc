@@ -256,12 +256,14 @@ void SimRun::read_everything() {
 /// The leaves that writes kept up to date are those that the data gives.
 void SimRun::check_leaves() {
   for (auto& member : cluster_.members()) {
-    Replica* replica = member->replica();
-    if (replica == nullptr) continue;
-    for (size_t i = 0; i < cluster_.map().placements.size() * cluster_.map().partitions(); ++i) {
-      (void)replica->checks().check_next();  // Its own check may be running.
+    // The kv-node of a removed member may stop while the cluster runs.
+    const size_t partitions = cluster_.map().placements.size() * cluster_.map().partitions();
+    for (size_t i = 0; i < partitions && member->replica() != nullptr; ++i) {
+      (void)member->replica()->checks().check_next();  // Its own check may be running.
       cluster_.run_for(5ms);
     }
+    Replica* replica = member->replica();
+    if (replica == nullptr) continue;
     if (const uint64_t differing = replica->counters().leaves_differing; differing != 0)
       cluster_.history().violation("member " + std::to_string(member->number()) + ": " +
                                    std::to_string(differing) +
