@@ -440,8 +440,7 @@ void PartitionExchange::fetch_next(RepairActions* actions) {
     return;
   }
   const auto take_from = [this](auto* all) {
-    const size_t count =
-        std::min<size_t>(all->size(), page_size_.records(settings_.records_per_fetch));
+    const size_t count = std::min<size_t>(all->size(), page_size_.records(records_per_fetch_));
     const auto from = all->end() - static_cast<std::ptrdiff_t>(count);
     std::remove_reference_t<decltype(*all)> taken(from, all->end());
     all->erase(from, all->end());
@@ -474,16 +473,33 @@ void PartitionExchange::on_fetched(msg::Fetched answer, Instant now, RepairActio
   }
   if (records > 0) page_size_.on_page(records, bytes);
   side->fetched = std::move(answer);
-  if (!candidates_.empty()) {
+  if (!awaited_.empty() || (candidates_.empty() && ask_other_slots(actions))) return;
+  adapt_fetch_size();
+  if (candidates_.empty()) {
+    merge_fetched(actions);
+  } else {
     send_newer(actions);
-    if (merges_waiting_ == 0) end_fetch(now, actions);
-    return;
   }
-  const bool awaits_other = std::any_of(awaited_.begin(), awaited_.end(),
-                                        [](const auto& entry) { return entry.second.side > 1; });
-  if (!sides_[0].fetched || !sides_[1].fetched || awaits_other || ask_other_slots(actions)) return;
-  merge_fetched(actions);
   if (merges_waiting_ == 0) end_fetch(now, actions);
+}
+
+/// An answer has a bound in bytes, but always holds a record that is fetched alone. The keys that
+/// did not fit are fetched again. They cannot be left to the next exchange: if the peer's disk is
+/// full, that one finds the same differences and stops at the same key.
+bool PartitionExchange::did_not_fit(size_t index) const {
+  return fetching_.size() > 1 && std::ranges::any_of(sides_, [index](const Side& side) {
+           return side.fetched && side.fetched->records[index].answer == Answer::busy;
+         });
+}
+
+/// Each member chooses by itself what fits, so it may be that no key is in all answers. The next
+/// fetch is then of a single key, which guarantees progress.
+void PartitionExchange::adapt_fetch_size() {
+  uint32_t fitted = 0;
+  for (size_t i = 0; i < fetching_.size(); ++i) fitted += did_not_fit(i) ? 0 : 1;
+  records_per_fetch_ = fitted < fetching_.size()
+                           ? std::max(fitted, 1U)
+                           : std::min(2 * records_per_fetch_, settings_.records_per_fetch);
 }
 
 /// True: some of what was fetched is linearizable, and the other slots are asked for it.
@@ -507,7 +523,7 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
   for (const Side& side : sides_) {
     replicas.push_back({side.member, &side.fetched->records[index]});
     if (replicas.back().fetched->answer != Answer::busy) continue;
-    failed_once_ = true;  // The record did not fit into the answer.
+    failed_once_ = true;
     return;
   }
   const RegisterChoice choices(slots_, replicas, met_doubt_);
@@ -535,6 +551,10 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
 /// have gone meanwhile, and linearizable ones.
 void PartitionExchange::send_newer(RepairActions* actions) {
   for (size_t i = 0; i < candidates_.size(); ++i) {
+    if (did_not_fit(i)) {
+      to_send_.push_back(candidates_[i]);
+      continue;
+    }
     const auto& [name, theirs] = candidates_[i];
     const msg::FetchedRecord& mine = sides_[0].fetched->records[i];
     const bool is_newer = mine.answer == Answer::ok && !mine.record.is_empty() &&
@@ -555,6 +575,10 @@ void PartitionExchange::send_newer(RepairActions* actions) {
 
 void PartitionExchange::merge_fetched(RepairActions* actions) {
   for (size_t i = 0; i < fetching_.size(); ++i) {
+    if (did_not_fit(i)) {
+      to_fetch_.push_back(fetching_[i]);
+      continue;
+    }
     const msg::FetchedRecord& mine = sides_[0].fetched->records[i];
     const msg::FetchedRecord& theirs = sides_[1].fetched->records[i];
     // The side that cannot read the key gets it when it refills.

@@ -194,6 +194,8 @@ class PartitionExchange {
   void compare_keys(RepairActions* actions);
   void end_fetch(Instant now, RepairActions* actions);
   void fetch_next(RepairActions* actions);
+  bool did_not_fit(size_t index) const;
+  void adapt_fetch_size();
   void send_newer(RepairActions* actions);
   void merge_fetched(RepairActions* actions);
   bool ask_other_slots(RepairActions* actions);
@@ -210,6 +212,7 @@ class PartitionExchange {
   Instant last_answer_;
   Instant busy_until_{};  ///< Of the connections over which it awaits answers.
   PageSize page_size_;
+  uint32_t records_per_fetch_ = settings_.records_per_fetch;  ///< Fewer while records are large.
   const Slots slots_;
   std::vector<Side> sides_;  ///< The two that are compared, then the other slots' owners.
   struct Awaited {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -68,6 +69,8 @@ class TwoCopies {
   bool peer_is_old = false;   ///< It lists all keys.
   size_t values_told = 0;     ///< By the peer.
   size_t keys_told = 0;       ///< The same.
+  /// If set, an answer has room for one record. This returns its place among those asked for.
+  std::function<size_t(MemberNumber at, size_t asked)> fitting;
 
  private:
   void answer(MemberNumber at, const msg::TreeLeaves& ask) {
@@ -106,7 +109,12 @@ class TwoCopies {
     msg::Fetched told;
     told.id = ask.id;
     told.clients = at == 2 ? clients : 0;
+    const size_t fits = fitting ? fitting(at, ask.keys.size()) : 0;
     for (const msg::KeyName& name : ask.keys) {
+      if (fitting && told.records.size() != fits) {
+        told.records.push_back({Answer::busy, {}, rounds[at - 1u], at == silent});
+        continue;
+      }
       const auto held = copy(at).find(std::string(name.key.view()));
       Record record = held == copy(at).end() ? Record() : held->second;
       if (at == 2) values_told += record.siblings.size();
@@ -445,6 +453,40 @@ TEST(PartitionExchange, ARefillNeedsNoRoundThatAFullDiskWouldRefuse) {
     EXPECT_EQ(world.copy(1)["a"], without_rounds ? linearizable(5) : Record());
     EXPECT_EQ(world.copy(2)["a"], linearizable(4));
   }
+}
+
+TEST(PartitionExchange, RecordsThatDoNotFitIntoAnAnswerAreFetchedAgain) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    Random random(seed);
+    TwoCopies world;
+    world.full = seed % 2 == 0 ? 2 : 0;
+    // With every third seed, the two replicas never choose the same one of two records.
+    world.fitting = [&](MemberNumber at, size_t asked) {
+      return seed % 3 == 0 ? at % asked : random.below(asked);
+    };
+    Copy all;
+    for (char key = 'a'; key <= 'p'; ++key) {
+      for (const MemberNumber member : msg::Members{1, 2}) {
+        if (random.chance(0.4)) continue;
+        const Record record = world.copy(member)[{key}] = record_of(member, 1 + random.below(3));
+        all[{key}] = merge(all[{key}], record);
+      }
+    }
+    for (char key = 'q'; key <= 'z'; ++key) {
+      const MemberNumber holder = random.chance(0.5) ? 1 : 2;
+      all[{key}] = world.copy(holder)[{key}] = world.copy(3)[{key}] = linearizable(4);
+    }
+    ASSERT_EQ(world.run(), PartitionExchange::State::equal) << "seed " << seed;
+    EXPECT_EQ(world.copy(1), all) << "seed " << seed;
+    EXPECT_EQ(world.copy(2) == all, world.full == 0) << "seed " << seed;
+  }
+}
+
+TEST(PartitionExchange, FailsIfARecordIsRefusedEvenAlone) {
+  TwoCopies world;
+  world.fitting = [](MemberNumber, size_t asked) { return asked; };
+  for (const char* key : {"a", "b", "c"}) world.copy(1)[key] = record_of(1, 1);
+  EXPECT_EQ(world.run(), PartitionExchange::State::failed);
 }
 
 TEST(PartitionExchange, ADeadMemberIsNoConsentToTheLossOfAnotherCopy) {
