@@ -19,6 +19,11 @@ namespace {
 constexpr Duration kRoundsPoll = 20ms;
 /// A connection has stalled for more than a second after this many retransmission timeouts.
 constexpr unsigned kStalledTimeouts = 3;
+/// A link is sampled ten times a second. Each sample that finds it in a retransmission timeout adds
+/// this much to its debt, which passes with time. It grows if more than one sample in twenty does.
+constexpr Duration kDebtPerLoss = 2s;
+/// A link with this debt is lossy: it has lost about a second in a short time.
+constexpr Duration kLossyDebt = 10 * kDebtPerLoss;
 
 void unite(std::vector<KeyspaceId>* into, const std::vector<KeyspaceId>& more) {
   into->insert(into->end(), more.begin(), more.end());
@@ -124,10 +129,22 @@ void Purger::on_transfers(const Transfers& transfers, Instant now) {
     if (until > wake_) run_until_ += until - std::exchange(wake_, until);
   }
   for (const auto& [member, link] : transfers.links) {
-    if (link.timeouts < kStalledTimeouts || !view_.is_up(member, DaemonKind::node)) continue;
+    if (link.timeouts == 0 || !view_.is_up(member, DaemonKind::node)) continue;
+    Instant& debt_ends = loss_debt_ends_[member];
+    debt_ends = std::min(std::max(debt_ends, now) + kDebtPerLoss, now + 2 * kLossyDebt);
+    if (link.timeouts < kStalledTimeouts && !is_only_lossy(member, now)) continue;
     silent_[member] = now + settings_.answer_timeout;
     stop_waiting_for_absent(now);
   }
+}
+
+/// A lossy member answers, but delays each of the many steps of a run. If several are lossy, too
+/// few replicas might be left without them, and a slow purge is better than none.
+bool Purger::is_only_lossy(MemberNumber member, Instant now) const {
+  return std::ranges::all_of(loss_debt_ends_, [&](const auto& each) {
+    return each.first == member ? each.second >= now + kLossyDebt
+                                : each.second < now + kLossyDebt / 2;
+  });
 }
 
 // Looking for dead records.

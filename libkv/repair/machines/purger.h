@@ -13,8 +13,8 @@
 //   dropping    each slot drops the agreed records that are still the same
 //
 // A member that half works must not keep expired values on the other disks. One that is up but
-// silent counts as absent for a while. One with a full disk or a bad link lacks some records, so
-// those that only a majority lists are stripped; anti-entropy then brings it the tombstones.
+// silent or lossy counts as absent for a while. One with a full disk or a bad link lacks records,
+// so those that only a majority lists are stripped; anti-entropy then brings it the tombstones.
 //
 // Long clocks are listed, agreed and trimmed alike (model/clock_trim.h).
 //
@@ -130,6 +130,7 @@ class Purger {
   };
 
   bool is_present(MemberNumber member) const;
+  bool is_only_lossy(MemberNumber member, Instant now) const;
   void stop_waiting_for_absent(Instant now);
   void note_unanswered(Instant now);
   void look(Instant now, RepairActions* actions);
@@ -171,6 +172,7 @@ class Purger {
   Instant run_until_{};
   std::map<msg::RequestId, Question> asked_;
   std::map<MemberNumber, Instant> silent_;  // They count as absent until then.
+  std::map<MemberNumber, Instant> loss_debt_ends_;
   std::set<MemberNumber> have_answered_;
   PurgeShare share_;
   PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.

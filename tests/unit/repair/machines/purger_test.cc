@@ -1,6 +1,7 @@
 #include "libkv/repair/machines/purger.h"
 
 #include "libkv/base/contains.h"
+#include "libkv/base/random.h"
 #include "libkv/model/value_strip.h"
 #include "tests/unit/repair/machines/leader_test.h"
 
@@ -34,6 +35,16 @@ class PurgerTest : public LeaderTest<Purger> {
       dead_[slot][1].keyspace = 8;
     }
     purges_in_part_ = true;
+  }
+  /// For 20 s, `percent` of the samples find the links to `members` in their first timeout.
+  void lose_packets(const std::vector<MemberNumber>& members, uint64_t percent, Random& random) {
+    for (int sample = 0; sample < 200; ++sample) {
+      Transfers transfers;
+      for (const MemberNumber member : members)
+        transfers.links[member].timeouts = random.below(100) < percent ? 1 : 0;
+      machine_.on_transfers(transfers, now_);
+      pass(100ms);
+    }
   }
   void stop_node(MemberNumber member) { up_[member] = {Liveness::alive, 0x8}; }
   static msg::KeyDigest key(const std::string& name, uint64_t digest = 1) {
@@ -164,6 +175,28 @@ TEST_F(PurgerTest, AMemberThatFallsSilentCountsAsAbsentForAWhile) {
   silent_ = 0;
   pass(60s);
   EXPECT_EQ(dropped_.size(), 3U);
+}
+
+TEST_F(PurgerTest, TheOnlyMemberThatKeepsLosingPacketsCountsAsAbsent) {
+  look();
+  pass(10s);
+  kill_keys_of_both_kinds();
+  look();
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    Random random(seed);
+    const bool is_heavy = seed % 3 != 0, is_alone = seed % 2 == 0;
+    const MemberNumber member = slots_[1 + random.below(2)];
+    lose_packets(is_alone ? std::vector{member} : slots_,
+                 is_heavy ? 25 + random.below(50) : random.below(4), random);
+    // Of several lossy members, the first may have been alone for a moment.
+    if (!is_alone) lose_packets(slots_, is_heavy ? 50 : 0, random);
+    if (!is_alone) lose_packets(slots_, is_heavy ? 50 : 0, random);
+    std::set<PurgeObstacle> expected;
+    if (is_heavy && is_alone) expected.insert({PurgeObstacle::Kind::silent, member});
+    EXPECT_EQ(machine_.obstacles(), expected) << "seed " << seed;
+    pass(45s);
+    EXPECT_TRUE(machine_.obstacles().empty()) << "seed " << seed;
+  }
 }
 
 TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
