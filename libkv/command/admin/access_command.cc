@@ -257,7 +257,8 @@ Result<ExitCode> remove_client(Session& session, const std::string& name,
           .front()
           .and_then(map_in);
   // An admin who has removed its own key may no longer ask.
-  if (!agreed && agreed.error().kind == ErrorKind::denied) return ExitCode::done;
+  const bool is_own = key == session.client().keys().own.public_key;
+  if (is_own && !agreed && agreed.error().kind == ErrorKind::denied) return ExitCode::done;
   if (!agreed || agreed->epoch < changed.epoch)
     messages.say(
         "warning: the key is revoked, but no member has confirmed that it is remembered: take it "
