@@ -119,13 +119,15 @@ class ImpairmentTrial {
            "it costs more than while it is down: " + impaired.text() + ", against " + down.text());
     loads_.clear();
     cluster_.network().heal_all();
+    cluster_.log_of(member_.number()).unblock();
     is_filling_ = false;
     member_.disk().set_capacity(std::nullopt);
     expect_health();
   }
 
  private:
-  bool tries_limit() const { return seed_ % 4 == 0; }
+  bool tries_limit() const { return seed_ % 8 == 4; }
+  bool tries_stuck_log() const { return seed_ % 8 == 0; }
 
   void start_load(MemberNumber first_listed = 1) {
     for (int i = 0; i < 3; ++i) {
@@ -154,6 +156,10 @@ class ImpairmentTrial {
       is_filling_ = true;
       keep_disk_full();
       return "'s kv-node takes";
+    }
+    if (tries_stuck_log()) {
+      cluster_.log_of(member_.number()).block();
+      return "'s kv-node has been unable to write its log";
     }
     if (tries_limit()) {
       cluster_.network().damage_link(member_.number(), {.is_at_limit = true});

@@ -1,6 +1,7 @@
 // Checks that a member that half works costs no more than one that is down. Applications with the
 // real Client make gets, puts with a ttl and transactions: first while one member is down, and then
-// while its link loses large packets, its link loses 30 % of all packets, or its disk is full.
+// while its link loses large packets or 30 % of all packets, its disk is full, it turns connections
+// away, or its log is stuck.
 //
 // From ten seconds into the fault, no more requests may fail than without the member, the p99 must
 // stay within twice that, and values must keep expiring. kv-status must name the member within 30

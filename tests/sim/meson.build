@@ -106,6 +106,12 @@ endforeach
 runs += [['mutual-cover', 35, 1, 1, 8, ['--world', 'dark']]]
 # The replies to a backup's polls are always full.
 runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
+# A member with a full disk leaves, and lacks more records than fit into one answer.
+runs += [['full-fetches', 12, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
+# A link loses packets, but never stalls for long.
+runs += [['lossy-purges', 10, 1, 1, 1, ['--world', 'impairments']]]
+# The first seed with a stuck log.
+runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.
 runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']],
   ['lww-retries', 1, 5, 100, 10, ['--world', 'lww', '--only', 'loss,straggling,clock_jump,daemon_kill']],

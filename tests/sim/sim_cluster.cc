@@ -143,7 +143,7 @@ void SimCluster::make_members(const SimClusterOptions& options) {
     SimDaemonWorld world{scheduler_,
                          network_,
                          *disks_.back(),
-                         trace_,
+                         logs_.emplace_back(trace_, scheduler_),
                          member_info(static_cast<MemberNumber>(i)),
                          {},
                          options.memory_engine,

@@ -4,6 +4,7 @@
 // Single-threaded.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,6 +20,7 @@
 #include "tests/sim/ring_judge.h"
 #include "tests/sim/round_judge.h"
 #include "tests/sim/sim_member.h"
+#include "tests/sim/sim_member_log.h"
 #include "tests/sim/sim_operator.h"
 #include "tests/sim/wait_judge.h"
 
@@ -153,6 +155,7 @@ class SimCluster {
   SimScheduler& scheduler() { return scheduler_; }
   SimNetwork& network() { return network_; }
   SimTrace& trace() { return trace_; }
+  SimMemberLog& log_of(MemberNumber member) { return logs_.at(member - 1U); }
   History& history() { return history_; }
   ClockJudge& clock_judge() { return clock_judge_; }
   WaitJudge& wait_judge() { return wait_judge_; }
@@ -192,6 +195,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimDisk>> disks_;
   SimScheduler scheduler_;
   SimTrace trace_;
+  std::deque<SimMemberLog> logs_;
   SimNetwork network_;
   History history_;
   LinearHistory linear_history_;
