@@ -24,8 +24,8 @@ The cluster is *ready* when:
 - all members see each other alive, and have the same epoch;
 - the coordinator that is asked is not displaced (*kv-gossip*(8)).
 
-Wait for this after starting a cluster, and between the steps of a rolling restart. Requests need less: with one member of three down, they succeed, but
-*--ready* waits. Dead members (*kv-member dead*) are ignored.
+Wait for this after starting a cluster; between the steps of a rolling restart, wait for *--settled*. Requests need less: with one
+member of three down, they succeed, but *--ready* waits. Dead members (*kv-member dead*) are ignored.
 
 The cluster is *settled* when it is ready, and:
 
