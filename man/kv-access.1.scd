@@ -59,8 +59,6 @@ _ROLE_ is one of
 
 *kv-member add*, *replace* and *endpoint* need the cluster's key; the role _admin_ is not enough.
 
-Clients connect only to coordinators; the ports of the other daemons accept only members.
-
 # OPTIONS
 
 *--role* _ROLE_

@@ -19,10 +19,9 @@ There are two kinds of keyspace (*kv-keyspace*(1)):
 *cp*
 	Each key is linearizable, and needs a majority of its replicas. The sections before *LINEARIZABLE KEYS* describe ap keyspaces.
 
-*kv-init*(1) creates the sloppy ap keyspace _default_. Its N is 3, or the number of members if that is less, and R and W are a
-majority. There a get sees, and a delete removes, every acknowledged put, as long as a majority of the key's replicas respond
-within a second. Otherwise fallbacks take their place, and until the replicas catch up, a get may return an old value and a delete
-may miss one.
+*kv-init*(1) creates the sloppy ap keyspace _default_, whose R and W are a majority. There a get sees, and a delete removes, every
+acknowledged put, as long as a majority of the key's replicas respond within a second. Otherwise fallbacks take their place, and
+until the replicas catch up, a get may return an old value and a delete may miss one.
 
 # WHAT EVERY SET-UP PROMISES
 
@@ -109,8 +108,8 @@ Suppose that a request counts no fallback, and that all hints which counted for 
 then finds acknowledged writes just as a strict request does:
 
 - With R + W > N, a get sees every acknowledged put.
-- With 2W > N, a plain delete removes every acknowledged put. A plain put replaces it, unless the older value has a later
-  timestamp (*LIMITS*).
+- With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. A plain put replaces it, unless the
+  older value has a later timestamp (*LIMITS*).
 
 More generally, *a pause of any process or disk that is shorter than the patience changes no result*. It changes no exit code,
 resets no watch, loses no lock and raises no alarm. The exceptions are a timeout or ttl that ends during the pause, and a bounded
@@ -238,8 +237,8 @@ client 2    get k                   v
 
 # SIBLINGS
 
-Siblings are values of one key whose writers did not know of each other; *kv-explain*(1) shows their version vectors. An lww
-keyspace has none. Siblings with the same bytes are shown as one, and a put wins over a concurrent delete.
+*kv-explain*(1) shows the version vectors of a key's siblings. An lww keyspace has no siblings. Siblings with the same bytes are
+shown as one, and a put wins over a concurrent delete.
 
 If a key has siblings, *kv-get* prints no value and exits with 5. To resolve them, use *kv-merge*(1), or put the merged value with
 the context of *kv-get --siblings*.
@@ -336,8 +335,8 @@ A delete stores a tombstone. A value with a ttl becomes one at an instant that t
 A plain delete removes every value that the replicas report before it is acknowledged, whatever their timestamps. A plain put
 replaces what the minting replica holds, and the values with older timestamps at other replicas.
 
-With 2W > N, a plain delete removes every acknowledged put, even when replicas are slow. Unless the conditions in *What a sloppy
-quorum promises* hold, a sloppy delete or put can miss a value, which then stays. To rule that out, make all writes strict.
+Unless the conditions in *What a sloppy quorum promises* hold, a sloppy delete or put can miss a value, which then stays. To rule
+that out, make all writes strict.
 
 ## Purges
 
@@ -378,9 +377,9 @@ A member that is down may have old values or undelivered hints, so it delays som
 
 A member with undeliverable hints counts as in the second row, and a refilling replica as in the third. So does a replica with a
 full disk, for the records that it has missed. A member counts as down for 30 seconds after its link has stalled, or while it is
-the only one that keeps losing packets, and for a minute after it has left a question unanswered for 30 seconds. Unless all members
-run version 0.5.0, only the first row holds. A partition has up to four fallbacks, so with N = 3 and up to seven members, each has a
-role in every partition. A tombstone takes its key and about 50 bytes.
+the only one that keeps losing packets, and for a minute after it has left a question unanswered for 30 seconds. Unless all
+members run version 0.5.0 or later, only the first row holds. A partition has up to four fallbacks, so with N = 3 and up to seven
+members, each has a role in every partition. A tombstone takes its key and about 50 bytes.
 
 A key's context gains an entry with each crash or move of a member that mints for it. Within a day, a purge trims a context of
 more than 32 entries, unless the key was written in the last five seconds. Contexts that clients hold stay valid.
@@ -405,12 +404,10 @@ a time, and run *kv-wait --settled* after each.
 ## Empty and old directories
 
 The voters record each start of a kv-node, and so detect a directory that was wiped, restored or mounted late, even from a copy
-made while the kv-node ran. All of that member's replicas in the current cluster map then refill before they count again
-(*kv-node*(8), *STARTS AND REFILLS*).
+made while the kv-node ran. That member's replicas then refill before they count again (*kv-node*(8), *STARTS AND REFILLS*).
 
 Until a majority of the voters has confirmed its start, a member counts for no strict or cp request. That wait has no time limit,
-but sloppy requests can use the member after three seconds. *kv-can-stop*(1) therefore protects the voters' majority. If the
-voters are lost, *kv-member vouch* replaces their verdict, and *kv-recover*(1) replaces the voters.
+but sloppy requests can use the member after three seconds. If the voters are lost, see *RECOVERY* in *kv-member*(1).
 
 ## Known losses
 
@@ -432,8 +429,8 @@ If no replica can read the keys of a damaged block, requests for them fail until
 # WHICH PROCESS IS A MEMBER
 
 An answer counts only for the member that gave it. If a member's address leads to another member, the intended one counts as
-unreachable. A *displaced* daemon (*kv-gossip*(8), *ADDRESSES*) serves no data and casts no vote, so a clone that is started
-elsewhere cannot change the original cluster.
+unreachable. A clone that is started elsewhere is *displaced* (*kv-gossip*(8), *ADDRESSES*), so it cannot change the original
+cluster.
 
 A member that was declared dead counts towards no quorum at a coordinator that has the new map, and stops serving when it receives
 that map.

@@ -11,8 +11,7 @@ kv-coordinator - serve clients by talking to the replicas of each key
 # DESCRIPTION
 
 kv-coordinator carries out the requests of commands and other clients at the replicas of each key, and answers admin commands.
-Any member's coordinator serves any key. It keeps no data, so if it dies, clients turn to another. *kv-consistency*(7) says what
-its answers promise.
+It keeps no data, so if it dies, clients turn to another. *kv-consistency*(7) says what its answers promise.
 
 One replica *mints* each put (*kv*(7)), if possible the first live one in the coordinator's data centre. A get asks the nearest R
 replicas, and one more if an answer is late, and repairs those that are stale.

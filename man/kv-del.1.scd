@@ -54,14 +54,9 @@ The keys are processed as *Streams* in *kv-put*(1) describes, but two records wi
 	Delete only the values that were read when *kv-get --context-to* saved _FILE_. Values written since then remain, except in
 	a last-write-wins keyspace. In a linearizable keyspace, this is the same as *--if-context*.
 
-*--if-present*
-	Delete only if the key exists; otherwise exit 5. This and the next two options need a linearizable keyspace.
-
-*--if-absent*
-	Succeed only if the key does not exist. This never deletes a value.
-
-*--if-context* _FILE_
-	Delete only if the key has not changed since the context in _FILE_ was saved.
+*--if-present*, *--if-absent*, *--if-context* _FILE_
+	Succeed only if the key exists, is absent, or has not changed since the context in _FILE_ was saved; otherwise exit 5. These
+	options need a linearizable keyspace. *--if-absent* never deletes a value.
 
 ; include w
 

@@ -50,14 +50,9 @@ it as missing (*kv-scan*(1)).
 	_FILE_ is emptied first, so that an old context cannot be used by mistake. It stays empty if the read fails, or finds
 	siblings without *--siblings*. It is written before stdout is closed, and may be a pipe, such as *>(*_command_*)*.
 
-*-0*, *--null*
-	Print NUL-terminated keys and values. Keys on stdin end in NUL.
-
-*--jsonl*
-	Print JSON Lines, including the _context_. Keys on stdin are JSON Lines.
-
-*--tsv*
-	Print tab-separated keys and values. Keys on stdin are escaped, one per line.
+*-0*, *--null*, *--tsv*, *--jsonl*
+	Print in one of these *FORMATS*. *--jsonl* includes the _context_. Keys on stdin end in NUL with *-0*, and are escaped with
+	*--tsv*.
 
 ; include r
 

@@ -73,8 +73,7 @@ do in *kv-get*(1) and *kv-put*(1). A cp keyspace refuses *?r* and *?w*.
 	time, such as _2027-01-31T12:00:00.000000Z_. In a 304, an empty _Kv-Expiry_ means that it does not expire.
 
 *300*
-	The key has siblings. The body is JSON Lines (_application/x-ndjson_) with _key_, _value_, _context_ and _dot_ for each.
-	Bytes that are not UTF-8 are in _key\_b64_ or _value\_b64_, in base64.
+	The key has siblings. The body is JSON Lines (_application/x-ndjson_), as *kv-get --siblings* prints them.
 
 *404*
 	The key has no value.
@@ -248,8 +247,7 @@ role _admin_, its replicas as *kv-explain*(1) does.
 	_Kv-Rejected_, _Kv-Warning_ and _Retry-After_.
 
 Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have
-_Cache-Control: no-cache_, and streams and status pages have _no-store_. A Unix socket has mode 0660. See *kv-security*(7),
-GATEWAYS.
+_Cache-Control: no-cache_, and streams and status pages have _no-store_. See *kv-security*(7), GATEWAYS.
 
 # ERRORS
 

@@ -77,8 +77,8 @@ lock left, and clears the flag. If a member is down, it exits 3; run it again wh
 # READ-ONLY AND PROTECTED KEYSPACES
 
 *alter --read-only* makes the coordinators refuse every put and delete, including the renewals of *kv-lock*(1). Commands then exit
-7, kv-http answers 403, and kv-redis answers NOPERM. A write that is being retried during the change may exit 4. The keyspace
-cannot be emptied, but it can be dropped. Values still expire, and replicas are still repaired.
+7, or possibly 4 for a write that is being retried during the change. The keyspace cannot be emptied, but it can be dropped.
+Values still expire, and replicas are still repaired.
 
 The command exits 0 when every coordinator refuses writes, and has answered those that it had accepted. After *kv-wait --settled*,
 a dump or backup then has every acknowledged write. If a member that is not declared dead does not confirm, the keyspace is
@@ -90,8 +90,8 @@ read-only but the command exits 4; repeat it when the member answers.
 # SIZE LIMITS
 
 At the limit of *--bytes-max*, a write that would create a key or make its value longer is refused, and so is a whole transaction
-with such a write. Nothing is stored: commands exit 7, kv-http answers 507, and kv-redis _OOM_. Gets, deletes and other overwrites
-still work. In a cp keyspace with a limit, a write that makes a value longer always takes two round trips.
+with such a write. Nothing is stored, and commands exit 7. Gets, deletes and other overwrites still work. In a cp keyspace with a
+limit, a write that makes a value longer always takes two round trips.
 
 The limit counts each record once, before compression: its key, its value, and about 60 bytes. A delete frees its share at once,
 and an expired value some seconds later. Tombstones are not counted, but a keyspace is also full when its records and tombstones
@@ -125,8 +125,8 @@ options                          key            group
 --group-by / --group-fields 2    eu/ann/42      eu/ann/
 ```
 
-A prefix selects one group only if it includes the group's last separator: use *--prefix cart:7/*, not *--prefix cart:7*. Other
-ranges work, too, but search every partition (*kv-scan*(1)). *kv-explain*(1) shows a key's group.
+A prefix selects one group only if it includes the group's last separator; *kv-scan*(1) has examples. *kv-explain*(1) shows a
+key's group.
 
 The keys of a group remain separate records, and a scan of them is not a snapshot. To change the grouping, create another
 keyspace, and copy the keys with *kv-dump*(1) while nobody writes.
@@ -172,9 +172,9 @@ keyspace with key groups while all members run. A voter that was down keeps the 
 another change, such as creating a keyspace. Also clear *--read-only* and *--protect* first, because versions before 0.4.0 ignore
 them.
 
-A transaction has up to 1,024 keys if all members ran 0.5.0 when *--transactions* was last given; daemons of 0.4.0 then refuse the
-map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for each such
-keyspace while all members are up.
+A transaction has up to 1,024 keys if all members ran 0.5.0 or later when *--transactions* was last given; daemons of 0.4.0 then
+refuse the map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for
+each such keyspace while all members are up.
 
 # OPTIONS
 

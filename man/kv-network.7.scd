@@ -174,8 +174,6 @@ rules close.
 - Changes of one cp key that come through several coordinators at once are handed to one of them. A get waits for that one for a
   second, whatever the link. A change waits while it is live, until two seconds after its own timeout.
 - A client with a key can delay others by frames with tens of thousands of requests.
-- If two clients set the same ZeroMQ routing id, libzmq never reads the second one, and keeps what it has sent until the daemon is
-  restarted.
 - A record can cross a slow link more than once: as a hint or a repeated message, and by anti-entropy.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
 - With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map

@@ -16,8 +16,7 @@ acknowledges a write only after it has synced the log.
 kv-node serves no data until it has a cluster map, while it is displaced (*kv-gossip*(8)), or after it has learned that its member
 was declared dead. A restart never goes back to an older map.
 
-In an incident, run *kv-status*(1) first. It names the problem and a recipe in _/usr/share/doc/kv/troubleshooting.md_. *kv*(7)
-defines the terms.
+The recipes that this page names are in _/usr/share/doc/kv/troubleshooting.md_, and *kv*(7) defines the terms.
 
 # OPTIONS
 

@@ -21,7 +21,8 @@ A client connects a DEALER socket to the daemon's ROUTER socket at _ipc:///path_
 - A daemon tracks 16,384 clients. Beyond that, it forgets the least recently active one, and closes its connection if that is ipc.
 - There is no backpressure over tcp. Stay well below the limits in *kv-network*(7), FLOODS, or the connection is closed.
 - Daemons after version 0.2.0 send no ZMTP heartbeats. Use TCP keepalive to detect a dead host.
-- Let libzmq choose the routing id: if two tcp clients set the same one, the second gets no responses. Set ZMQ\_IPV6 for IPv6.
+- Let libzmq choose the routing id: if two tcp clients set the same one, libzmq never reads the second, and keeps what it has sent
+  until the daemon is restarted. Set ZMQ\_IPV6 for IPv6.
 - An ipc socket has mode 0600, and its clients have all permissions. The ZeroMQ libraries of Java and .NET must use tcp instead.
 
 The security mechanism is NULL, or CURVE (rfc.zeromq.org/spec/26) over tcp if the cluster has a key, which it needs to listen
@@ -850,18 +851,15 @@ non-overlapping _separator_ from the left, or the whole key if it has fewer.
 |  siblings of a key
 :  100, and 4 MiB together; enforced only on client puts
 |  transaction
-:  1,024 keys (128 without large transactions); 4 MiB of keys and values in the request, and of values in the response, or four
-   times _value\_bytes\_max_ up to 68 MiB
+:  see *kv-txn*(1); 128 keys without large transactions
 |  entries of a context
 :  100,000
 |  keyspace name
-:  1 to 64 of A-Z a-z 0-9 \_ . - and not starting with . or -
+:  see *kv-keyspace*(1)
 |  frame
 :  80 MiB, 65,536 messages, 16 levels of nesting
-|  keys that a watch names
-:  1,000
-|  watchers at a coordinator
-:  1,024, and 16 MiB of requests; then _busy_
+|  watches
+:  see *kv-watch*(1); a coordinator that is full answers _busy_
 |  operations in flight at a coordinator
 :  65,536; see also OVERLOAD in *kv-coordinator*(8)
 

@@ -59,7 +59,7 @@ cluster. The following is lost, and *plan* names the affected keyspaces:
   a delete.
 - Changes of members, keyspaces and clients that no survivor had received.
 
-After the start, follow *kv-status*(1). You may have to add members, lower N, or run *kv-member accept-loss*.
+After the start, follow *kv-status*(1).
 
 ## A copy
 

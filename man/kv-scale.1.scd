@@ -113,11 +113,8 @@ If the member still runs, it is an ordinary standby.
 *--interval* _DURATION_
 	The time between two samples. Default: 10s.
 
-*--min* _N_
-	The minimum number of active members. Default: 3.
-
-*--max* _N_
-	The maximum number of active members. Default: 1000.
+*--min* _N_, *--max* _N_
+	The bounds on the number of active members. The defaults are 3 and 1000.
 
 *--once*
 	Watch for one window, decide once, wait for the hooks, and exit. With a _remove_ hook, it first waits up to *--hook-timeout*

@@ -67,11 +67,8 @@ a queue can skip them with *--from*.
 *--prefix* _P_
 	Print only keys that begin with _P_. A key must also satisfy any *--from* and *--to*.
 
-*--from* _A_
-	Print only keys greater than or equal to _A_.
-
-*--to* _B_
-	Print only keys less than _B_.
+*--from* _A_, *--to* _B_
+	Print only keys from _A_ (inclusive) to _B_ (exclusive). Either bound may be left out.
 
 *--limit* _N_
 	Print at most _N_ keys.

@@ -15,9 +15,8 @@ What a person can do depends on their access:
 	can delay new connections, so let only members and clients reach the ports.
 
 *A client's key*
-	They can do what the client's role allows in its keyspaces, and only through coordinators (*kv-access*(1)). A removed key stops
-	working when the coordinator has the new cluster map, which takes about a second. A split network can delay that until the split
-	ends. The cluster remembers the last 1,024 removed keys, so that a repeated *kv-access add --if-absent* does not readmit one.
+	They can do what the client's role allows in its keyspaces, and only through coordinators; the ports of the other daemons
+	accept only members. A removed key stops working within about a second, unless the network is split (*kv-access*(1)).
 
 *The cluster's key* (_/etc/kv/cluster.key_)
 	They can do everything that a member can.
