@@ -150,7 +150,7 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
                context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
-  run_batch(keys, versions);
+  const size_t committable = run_batch(keys, versions, records);
   for (size_t i = 0; i < keys_.size(); ++i)
     if (Value value = keys.take_unchanged(keys_[i]); is_collection(value))
       context_.decoded.keep(keyspace_ + '\0' + keys_[i], stored_value_of(records[i].record),
@@ -171,16 +171,10 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     return end_round();
   }
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
-  // The delete of a missing key makes no new version, so a WATCH would not notice that one
-  // operation has created the key and another has deleted it.
-  for (size_t i = 0; i < keys_.size() && batch_.size() > 1; ++i) {
-    const auto& siblings = records[i].record.siblings;
-    const bool was_missing = std::ranges::all_of(siblings, &Sibling::tombstone);
-    if (!was_missing || !keys.is_written(keys_[i]) || keys.use(keys_[i]).exists()) continue;
-    runs_singly_ = true;
-    return end_round();
-  }
-  commit(keys, versions);
+  if (committable == batch_.size()) return commit(keys, versions);
+  first_.batch_max = committable;
+  batch_.clear();
+  run_on(records);
 }
 
 /// If so, it chooses the keys of the next round.
@@ -201,21 +195,40 @@ bool KeyTransaction::needs_other_keys(const KeySet& keys) {
   return true;
 }
 
-void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
+/// Returns how many of the operations that it has run may share a commit. The delete of a missing
+/// key makes no new version, so a WATCH would not notice if one of them created a key and another
+/// deleted it.
+size_t KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions,
+                                 const std::vector<msg::KeyRecord>& records) {
+  std::vector<bool> was_created(keys_.size());
+  const auto hides_creation = [&] {
+    bool hides = false;
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      const bool was_missing = std::ranges::all_of(records[i].record.siblings, &Sibling::tombstone);
+      if (!was_missing || !keys.is_written(keys_[i])) continue;
+      const bool exists = keys.use(keys_[i]).exists();
+      hides = hides || (was_created[i] && !exists);
+      was_created[i] = was_created[i] || exists;
+    }
+    return hides;
+  };
   const Instant end = context_.link.now() + kBatchTimeMax;
   const auto has_changed = [&](const KeyVersions::value_type& watched) {
     return keys.use(watched.first).writes > 0 || versions.at(watched.first) != watched.second;
   };
-  size_t reply_bytes = 0;
+  size_t reply_bytes = 0, committable = 0;
   for (const Waiting& each : waiting_) {
     const KeyOperation& operation = each.operation;
     batch_.push_back(std::ranges::any_of(operation.watched, has_changed)
                          ? KeyOutcome{.is_aborted = true}
                          : run_steps(operation.steps, keys, context_.link, &reply_bytes));
-    if (runs_singly_ || keys.has_guessed() || batch_.back().failure ||
-        reply_bytes >= thresholds.redis_batch_reply_bytes || context_.link.now() >= end)
+    if (waiting_.size() == 1 || !hides_creation()) committable = batch_.size();
+    if (runs_singly_ || batch_.size() == first_.batch_max || keys.has_guessed() ||
+        batch_.back().failure || reply_bytes >= thresholds.redis_batch_reply_bytes ||
+        context_.link.now() >= end)
       break;
   }
+  return committable;
 }
 
 /// Leaves the request without keys if nothing is written. Returns an error, or nothing.

@@ -93,6 +93,7 @@ class KeyTransaction {
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
+    size_t batch_max = 0;  ///< If set, its batch has at most this many operations.
     FlushList flush_list;
     PartedFlushes::Keys deleted;  ///< Sorted. Null until the first of them goes.
     std::unique_ptr<KeyListings> listings;
@@ -112,7 +113,8 @@ class KeyTransaction {
   void run_on(const std::vector<msg::KeyRecord>& records);
   std::optional<Reply> load_keys(const std::vector<msg::KeyRecord>& records, KeySet* keys,
                                  KeyVersions* versions);
-  void run_batch(KeySet& keys, const KeyVersions& versions);
+  size_t run_batch(KeySet& keys, const KeyVersions& versions,
+                   const std::vector<msg::KeyRecord>& records);
   bool needs_other_keys(const KeySet& keys);
   std::optional<Reply> describe_commit(KeySet& keys, const KeyVersions& versions,
                                        msg::ClientTxn* request) const;

@@ -107,6 +107,27 @@ TEST_F(KeyTransactionTest, AWatchNoticesAKeyThatOneBatchCreatesAndDeletes) {
   }
 }
 
+TEST_F(KeyTransactionTest, CommandsThatCreateAndDeleteAKeyStillShareCommits) {
+  const auto commits_for = [this](const std::vector<std::string>& commands) {
+    const uint64_t before = shared_.queues.counters().transactions;
+    std::vector<std::shared_ptr<Conversation>> clients;
+    for (size_t i = 0; i < 100; ++i) {
+      clients.push_back(std::make_shared<Conversation>(shared_, 2 + i, [] {}));
+      clients.back()->receive(commands[i % commands.size()] + "\n");
+      clients.back()->advance();
+    }
+    for (int i = 0; i < 20; ++i) step();
+    return shared_.queues.counters().transactions - before;
+  };
+  run("rpush a x y");
+  EXPECT_EQ(commits_for({"rpoplpush a b", "rpoplpush b a"}), 2U);
+  EXPECT_EQ(run("llen a\nexists b"), ":2 :0");
+  EXPECT_EQ(commits_for({"eval \"redis.call('set', KEYS[2], 1) redis.call('del', KEYS[2]) "
+                         "return redis.call('incr', KEYS[1])\" 2 n scratch"}),
+            1U);
+  EXPECT_EQ(run("get n"), "100");
+}
+
 TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {
   run("rpush a x y");
   send("rpoplpush a b\nrenamenx a b");
