@@ -132,19 +132,28 @@ void Purger::on_transfers(const Transfers& transfers, Instant now) {
     if (link.timeouts == 0 || !view_.is_up(member, DaemonKind::node)) continue;
     Instant& debt_ends = loss_debt_ends_[member];
     debt_ends = std::min(std::max(debt_ends, now) + kDebtPerLoss, now + 2 * kLossyDebt);
-    if (link.timeouts < kStalledTimeouts && !is_only_lossy(member, now)) continue;
+    if (link.timeouts < kStalledTimeouts && !can_spare_lossy(member, now)) continue;
     silent_[member] = now + settings_.answer_timeout;
     stop_waiting_for_absent(now);
   }
 }
 
-/// A lossy member answers, but delays each of the many steps of a run. If several are lossy, too
-/// few replicas might be left without them, and a slow purge is better than none.
-bool Purger::is_only_lossy(MemberNumber member, Instant now) const {
-  return std::ranges::all_of(loss_debt_ends_, [&](const auto& each) {
-    return each.first == member ? each.second >= now + kLossyDebt
-                                : each.second < now + kLossyDebt / 2;
-  });
+/// A lossy member answers, but delays each of the many steps of a run. It is left out only
+/// if the other replicas are a majority and are all well, since a slow purge is better than none.
+bool Purger::can_spare_lossy(MemberNumber member, Instant now) const {
+  const auto has_debt = [&](MemberNumber each, Duration debt) {
+    const auto found = loss_debt_ends_.find(each);
+    return found != loss_debt_ends_.end() && found->second >= now + debt;
+  };
+  const auto is_well = [&](const MemberInfo& other) {
+    return other.number == member || other.state == MemberState::dead ||
+           (is_present(other.number) && !view_.has_full_disk(other.number) &&
+            !has_debt(other.number, kLossyDebt / 2));
+  };
+  return view_.map && has_debt(member, kLossyDebt) &&
+         std::ranges::any_of(view_.map->placements,
+                             [](const Placement& placement) { return placement.n > 2; }) &&
+         std::ranges::all_of(view_.map->members, is_well);
 }
 
 // Looking for dead records.
@@ -223,14 +232,27 @@ void Purger::ask_all(Instant now, RepairActions* actions) {
   wake_ =
       now + (phase_ == Phase::looking ? settings_.answer_timeout : settings_.retry_interval * 4);
   for (const MemberInfo& member : view_.map->members) {
-    if (!is_present(member.number)) continue;
+    if (!is_present(member.number)) {
+      greet_if_unheard(member.number, actions);
+      continue;
+    }
     const msg::RequestId id = ids_.next();
     asked_[id] = {member.number, {}, view_.epoch()};
     actions->sends.push_back({member.number, msg::PurgeStatus{id, view_.epoch()}});
   }
 }
 
+/// No round is raised while a silent member has never answered (see choose()), so it is still
+/// asked. Nothing waits for the answer, which counts however late it comes.
+void Purger::greet_if_unheard(MemberNumber member, RepairActions* actions) {
+  if (!silent_.contains(member) || have_answered_.contains(member)) return;
+  const msg::RequestId id = greetings_.try_emplace(member, ids_.next()).first->second;
+  actions->sends.push_back({member, msg::PurgeStatus{id, view_.epoch()}});
+}
+
 void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActions* actions) {
+  for (const auto& [member, id] : greetings_)
+    if (id == told.id) have_answered_.insert(member);
   const auto asked = asked_.find(told.id);
   if (asked == asked_.end()) return;
   have_answered_.insert(asked->second.member);

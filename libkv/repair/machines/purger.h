@@ -130,11 +130,12 @@ class Purger {
   };
 
   bool is_present(MemberNumber member) const;
-  bool is_only_lossy(MemberNumber member, Instant now) const;
+  bool can_spare_lossy(MemberNumber member, Instant now) const;
   void stop_waiting_for_absent(Instant now);
   void note_unanswered(Instant now);
   void look(Instant now, RepairActions* actions);
   void ask_all(Instant now, RepairActions* actions);
+  void greet_if_unheard(MemberNumber member, RepairActions* actions);
   void choose(Instant now, RepairActions* actions);
   std::vector<msg::DeadRecords> partitions_due() const;
   void advance_asked_pass(Instant now);
@@ -174,6 +175,7 @@ class Purger {
   std::map<MemberNumber, Instant> silent_;  // They count as absent until then.
   std::map<MemberNumber, Instant> loss_debt_ends_;
   std::set<MemberNumber> have_answered_;
+  std::map<MemberNumber, msg::RequestId> greetings_;
   PurgeShare share_;
   PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.
   std::map<PartitionKey, Run> runs_;

@@ -199,6 +199,31 @@ TEST_F(PurgerTest, TheOnlyMemberThatKeepsLosingPacketsCountsAsAbsent) {
   }
 }
 
+TEST_F(PurgerTest, ALossyMemberIsWaitedForWhileAnotherIsDown) {
+  Random random(1);
+  look();
+  pass(10s);
+  kill_keys_of_both_kinds();
+  stop_node(slots_[1]);
+  look();
+  lose_packets({slots_[2]}, 50, random);
+  stripped_.clear();
+  lose_packets({slots_[2]}, 50, random);
+  EXPECT_EQ(stripped_.size(), 2U);
+  EXPECT_EQ(waits_for(), std::set<MemberNumber>{slots_[1]});
+}
+
+TEST_F(PurgerTest, AFallbackThatIsLossyBeforeItsFirstAnswerHoldsUpNoCpTombstone) {
+  Random random(1);
+  kill_keys_of_both_kinds();
+  const MemberNumber fallback = map_.row(kPartition)->fallbacks.at(0);
+  look();
+  for (int i = 0; i < 2; ++i) lose_packets({fallback}, 100, random);
+  EXPECT_EQ(machine_.obstacles(),
+            (std::set<PurgeObstacle>{{PurgeObstacle::Kind::silent, fallback}}));
+  for (const MemberNumber slot : slots_) EXPECT_TRUE(contains(dropped_[slot], std::string("cp")));
+}
+
 TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
   dead_[slots_[0]] = {key("a")};
   look();
