@@ -36,6 +36,7 @@ void HintReplay::on_tick(Instant now, RepairActions* actions) {
     pace_[it->second.to].on_failure();
     --in_flight_[it->second.to];
     ++counters_.timed_out;
+    silent_.insert(it->second.to);
     it = sent_.erase(it);
   }
   if (!page_.empty()) {
@@ -137,7 +138,7 @@ msg::Merge HintReplay::merge_of(const msg::Hint& hint) {
 void HintReplay::pump(Instant now, RepairActions* actions) {
   for (auto it = to_send_.begin(); it != to_send_.end();) {
     const auto [index, to] = *it;
-    if (!view_.is_up(to, DaemonKind::node)) {
+    if (!view_.is_up(to, DaemonKind::node) || silent_.contains(to)) {
       it = to_send_.erase(it);
       continue;
     }
@@ -219,6 +220,7 @@ void HintReplay::finish_page(Instant now, RepairActions* actions) {
 void HintReplay::end_round(Instant now) {
   after_keyspace_ = 0;
   after_.clear();
+  silent_.clear();
   if (round_sent_) vain_version_.reset();
   if (round_found_ && !round_sent_) vain_version_ = round_version_;
   round_found_ = round_sent_ = false;

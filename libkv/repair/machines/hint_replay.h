@@ -96,6 +96,9 @@ class HintReplay {
   std::map<MemberNumber, Pace> pace_;
   /// When each owner last answered, or until when its connection is busy.
   std::map<MemberNumber, Instant> heard_;
+  /// They have answered nothing for a whole timeout. The rest of the round leaves them out, so that
+  /// the other owners' hints do not wait for them.
+  std::set<MemberNumber> silent_;
   std::vector<msg::HintStrike> strikes_;
   Counters counters_;
 };

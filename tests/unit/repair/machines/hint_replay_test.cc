@@ -115,6 +115,23 @@ TEST_F(HintReplayTest, AHintOfAnEarlierPurgeRoundIsStruck) {
   EXPECT_TRUE(take<msg::HintStrikes>()) << "it was delivered before the purge";
 }
 
+TEST_F(HintReplayTest, ASilentOwnerDelaysTheOthersHintsOnlyOnceInARound) {
+  std::vector<msg::Hint> page;
+  for (int i = 100; i < 356; ++i) page.push_back(hint(std::to_string(i), {2}));
+  answer_list(page, true);
+  sent_.clear();
+  tick(6s);
+  answer_list({hint("k", {2, 3})});
+  const auto merge = take<msg::Merge>();
+  ASSERT_TRUE(merge);
+  EXPECT_EQ(merge->first, 3);
+  answer_merge(merge->second, Answer::ok);
+  EXPECT_FALSE(take<msg::Merge>());
+  tick(1s);
+  answer_list({hint("k", {2})});
+  EXPECT_TRUE(take<msg::Merge>());
+}
+
 TEST_F(HintReplayTest, AnAnswerThatNeverComesDoesNotStopTheReplay) {
   answer_list({hint("k", {2})});
   ASSERT_TRUE(take<msg::Merge>());
@@ -235,14 +252,18 @@ TEST_F(HintReplayTest, AnOwnerThatRefusedMuchIsSentTheRest) {
   for (const bool answers : {true, false}) {
     std::vector<msg::Hint> hints;
     for (int i = 0; i < 40; ++i) hints.push_back(hint("k" + std::to_string(i), {2}));
-    answer_list(std::move(hints));
+    answer_list(hints);
     std::vector<msg::Merge> merges;
     while (const auto merge = take<msg::Merge>()) merges.push_back(merge->second);
     ASSERT_LT(merges.size(), 40u) << "not all at once";
     if (answers) {
       for (const msg::Merge& merge : merges) answer_merge(merge, Answer::busy);
     } else {
+      // A silent owner gets all its hints in the next round.
       tick(6s);
+      tick(1s);
+      answer_list(hints);
+      merges.clear();
     }
     size_t sent = merges.size();
     while (const auto merge = take<msg::Merge>()) {
