@@ -12,6 +12,14 @@
 
 namespace kv {
 
+namespace {
+
+/// On average, a member offers a full disk a megabyte a second.
+constexpr Duration kRestPerRefusedByte = 1us;
+constexpr Duration kFullRestMax = 5min;
+
+}  // namespace
+
 AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
     : self_(self), ids_(ids), settings_(settings), random_(seed), damaged_(self, settings.damage) {}
 
@@ -89,6 +97,7 @@ void AntiEntropy::tell_of_links(const RepairTask& task, PartitionExchange& excha
 
 void AntiEntropy::compare_now(Instant now, RepairActions* actions) {
   for (auto& [peer, at] : compare_at_) at = now;
+  full_rests_until_.clear();
   on_tick(now, actions);
 }
 
@@ -227,6 +236,7 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
     ++slots.slots;
     slots.lost += view_.map->is_dead(slot.owner) ? 1 : 0;
     if (view_.is_up(slot.owner, DaemonKind::node)) slots.owners.push_back(slot.owner);
+    if (view_.has_full_disk(slot.owner)) slots.full.push_back(slot.owner);
     if (slot.successor != 0) slots.moving.push_back(slot);
   }
   slots.fillers = std::max<size_t>(fillers_, 1);
@@ -288,7 +298,8 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     const bool is_compared = std::any_of(
         running_.begin(), running_.end(),
         [&task](const Running& running) { return running.task.partition == task.partition; });
-    if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now)) {
+    if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now) ||
+        rests_for_full_disk(task, now)) {
       queue_.push_back(task);
       continue;
     }
@@ -303,6 +314,31 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
     begin(task, now, actions);
   }
+}
+
+/// A full disk refuses the same records in each exchange, so the next one waits until they amount
+/// to a low rate.
+void AntiEntropy::note_refused_bytes(const Running& ended, Instant now) {
+  const PartitionExchange& exchange = *ended.exchange;
+  if (exchange.state() == PartitionExchange::State::equal && !exchange.leaves_peer_behind()) return;
+  const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(exchange.bytes_moved());
+  for (const MemberNumber member : {ended.task.one, ended.task.other}) {
+    if (!view_.has_full_disk(member)) continue;
+    Instant& until = full_rests_until_[member];
+    until = std::min(std::max(until, now) + rest, now + kFullRestMax);
+  }
+}
+
+/// A replica that is filled, refilled or mended does not wait: it needs only what the peer has.
+bool AntiEntropy::rests_for_full_disk(const RepairTask& task, Instant now) const {
+  const auto rests = [&](MemberNumber member) {
+    const auto until = full_rests_until_.find(member);
+    return until != full_rests_until_.end() && now < until->second && view_.has_full_disk(member);
+  };
+  if (!rests(task.other)) return rests(task.one);
+  const bool needs_peer = refills_.contains(task.partition) || damaged_.contains(task.partition) ||
+                          peers_.filled_slot(task.partition) != nullptr;
+  return rests(task.one) || task.one != self_ || !needs_peer;
 }
 
 /// Returns true if more than the trees tells that one of the copies lacks something.
@@ -415,6 +451,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     if (peers_.is_between_dcs(ended.task))
       counters_.records_moved_between_dcs += ended.exchange->records_moved();
     counters_.bytes_moved += ended.exchange->bytes_moved();
+    note_refused_bytes(ended, now);
     if (ended.exchange->state() == PartitionExchange::State::failed) {
       ++counters_.failed;
       if (refills_.began_after(ended.task.partition, now - settings_.near_source_wait))

@@ -129,6 +129,8 @@ class AntiEntropy {
   bool waits_for_nearer(const RepairTask& task, Instant now) const;
   Pace& pace_of(MemberNumber member);
   void pace_copies(const PartitionExchange& exchange);
+  void note_refused_bytes(const Running& ended, Instant now);
+  bool rests_for_full_disk(const RepairTask& task, Instant now) const;
   bool lacks_something(const RepairTask& task) const;
   bool refills_beside_full_disk(const PartitionKey& partition) const;
   void look_again_if_due(Instant now);
@@ -163,6 +165,7 @@ class AntiEntropy {
   std::set<ReplicaName> refill_themselves_;  ///< Others' copies, as last told.
   size_t fillers_ = 0;                       ///< Members that fill copies, by the map.
   std::set<PartitionKey> refills_begun_;     ///< Their nearest source was tried.
+  std::map<MemberNumber, Instant> full_rests_until_;
   DamagedCopies damaged_;
   CopyPace copy_pace_;
   std::set<PartitionKey> outdated_;  ///< As the own kv-node has last listed them.

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "libkv/base/assert.h"
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/model/merkle_tree.h"
 #include "libkv/model/short_nodes.h"
@@ -96,9 +97,27 @@ void PartitionExchange::on_tick(Instant now, RepairActions* actions) {
     last_answer_ = now;
     return fetch_next(actions);
   }
-  if (state_ == State::running &&
-      now - std::max(last_answer_, busy_until_) > settings_.answer_timeout)
+  if (state_ != State::running ||
+      now - std::max(last_answer_, busy_until_) <= settings_.answer_timeout)
+    return;
+  const auto is_of_other_slot = [](const auto& each) { return each.second.side > 1; };
+  if (awaited_.empty() || !std::ranges::all_of(awaited_, is_of_other_slot)) {
     state_ = State::failed;
+    return;
+  }
+  leave_out_awaited_slots();
+  last_answer_ = now;
+  use_fetched(now, actions);
+}
+
+/// The other slots only vote on linearizable keys. One that is silent counts as down for the rest
+/// of the exchange, or a bad link would keep two healthy replicas from being repaired.
+void PartitionExchange::leave_out_awaited_slots() {
+  std::vector<MemberNumber> silent;
+  for (const auto& [id, awaited] : std::exchange(awaited_, {}))
+    silent.push_back(sides_[awaited.side].member);
+  std::erase_if(sides_, [&](const Side& side) { return contains(silent, side.member); });
+  std::erase_if(slots_.owners, [&](MemberNumber owner) { return contains(silent, owner); });
 }
 
 void PartitionExchange::on_transfers(const Transfers& transfers) {
@@ -474,6 +493,10 @@ void PartitionExchange::on_fetched(msg::Fetched answer, Instant now, RepairActio
   if (records > 0) page_size_.on_page(records, bytes);
   side->fetched = std::move(answer);
   if (!awaited_.empty() || (candidates_.empty() && ask_other_slots(actions))) return;
+  use_fetched(now, actions);
+}
+
+void PartitionExchange::use_fetched(Instant now, RepairActions* actions) {
   adapt_fetch_size();
   if (candidates_.empty()) {
     merge_fetched(actions);
@@ -532,7 +555,7 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
   if (only_refills) choice = choices.for_refill();
   if (choice.fetched == nullptr) {
     // A round is to agree on it, and another exchange finds it.
-    actions->to_agree.push_back(fetching_[index]);
+    if (!choices.is_round_refused()) actions->to_agree.push_back(fetching_[index]);
     lacks_agreement_ = true;
     return;
   }

@@ -194,6 +194,8 @@ class PartitionExchange {
   void compare_keys(RepairActions* actions);
   void end_fetch(Instant now, RepairActions* actions);
   void fetch_next(RepairActions* actions);
+  void leave_out_awaited_slots();
+  void use_fetched(Instant now, RepairActions* actions);
   bool did_not_fit(size_t index) const;
   void adapt_fetch_size();
   void send_newer(RepairActions* actions);
@@ -213,7 +215,7 @@ class PartitionExchange {
   Instant busy_until_{};  ///< Of the connections over which it awaits answers.
   PageSize page_size_;
   uint32_t records_per_fetch_ = settings_.records_per_fetch;  ///< Fewer while records are large.
-  const Slots slots_;
+  Slots slots_;
   std::vector<Side> sides_;  ///< The two that are compared, then the other slots' owners.
   struct Awaited {
     size_t side = 0;

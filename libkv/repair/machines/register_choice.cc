@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 
 namespace kv {
@@ -49,6 +50,22 @@ auto RegisterChoice::for_refill() const -> Choice {
       replicas_[1].fetched->answer != Answer::ok)
     return {};
   return {newest_vote(), round_};
+}
+
+/// A full disk accepts tombstones, the end of a lock, and the value that it has.
+bool RegisterChoice::is_round_refused() const {
+  const Record* newest = nullptr;
+  for (const msg::FetchedRecord* vote : votes_)
+    if (newest == nullptr || newest->ballot < vote->record.ballot) newest = &vote->record;
+  if (newest == nullptr || newest->intent || newest->value_bytes() == 0) return false;
+  size_t refusing = 0;
+  for (const auto& [member, fetched] : replicas_) {
+    const bool refuses = contains(slots_.full, member) && contains(votes_, fetched) &&
+                         !fetched->record.intent && fetched->record.siblings != newest->siblings;
+    if (refuses) refusing += static_cast<size_t>(std::ranges::count(slots_.owners, member));
+  }
+  // The slot of a dead owner may take part through its successor.
+  return refusing > 0 && votes_.size() + slots_.lost < slots_.majority + refusing;
 }
 
 /// Returns the record that a majority holds. If so many replicas are lost that no round can

@@ -16,7 +16,8 @@ struct PartitionSlots {
   size_t slots = 0, lost = 0, fillers = 1;
   bool loss_is_accepted = false;  ///< An admin has agreed that what is left counts.
   size_t majority = slots / 2 + 1;
-  std::vector<Slot> moving = {};  ///< In a round, these count only with their successor.
+  std::vector<Slot> moving = {};        ///< In a round, these count only with their successor.
+  std::vector<MemberNumber> full = {};  ///< The owners whose disks take no new values.
 };
 
 class RegisterChoice {
@@ -39,6 +40,9 @@ class RegisterChoice {
   /// Returns the record that the own replica may get if it refills without rounds. REQUIRES:
   /// for_both() has none.
   Choice for_refill() const;
+  /// Returns true if a round would fail because of full disks. It would still rewrite the value at
+  /// the other replicas, so none should be asked for.
+  bool is_round_refused() const;
 
  private:
   const msg::FetchedRecord* agreed_on(bool none_can_agree) const;

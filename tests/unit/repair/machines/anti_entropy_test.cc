@@ -72,6 +72,7 @@ class AntiEntropyWorld {
     map.members[member - 1u].state = MemberState::dead;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  void fill_disk(MemberNumber member) { view_.liveness[member].daemons_up |= kNodeIsFull; }
   void set_dc(MemberNumber member, const std::string& dc) {
     ClusterMap map = *view_.map;
     map.members[member - 1u].labels.dc = dc;
@@ -321,18 +322,19 @@ TEST_F(AcceptedLossTest, APeerWhoseRefillHasEndedNeedsNoConsent) {
 /// The first slot's kv-repair is given `told`. Its copy has a record that the others lack, and
 /// those in `full` have no room for it. Returns all that was sent.
 RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
-                              const std::set<MemberNumber>& full) {
+                              const std::set<MemberNumber>& full, size_t value_bytes = 1,
+                              Duration time = 3s) {
   const MemberNumber self = world.slot(0);
   const bool is_damaged = !told.damaged.empty();
   Record record;
-  record.siblings.emplace_back().value = SharedBytes("v");
+  record.siblings.emplace_back().value = SharedBytes(std::string(value_bytes, 'v'));
   record.siblings[0].dot = {Actor(self, 1), 1};
   record.context.see(record.siblings[0].dot);
   AntiEntropy machine = world.machine(self);
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   size_t next = 0;
-  for (Instant now = kNow; now < kNow + 3s; now += 1s) {
+  for (Instant now = kNow; now < kNow + time; now += 1s) {
     machine.on_tick(now, &actions);
     for (; next < actions.sends.size(); ++next) {
       const RepairActions::Send send = actions.sends[next];
@@ -378,6 +380,26 @@ TEST(AntiEntropy, ARefillEndsBesideAFullDiskButPaysItNoDebt) {
   EXPECT_TRUE(
       std::ranges::any_of(sent, [](const auto& each) { return !each.second.level.empty(); }));
   EXPECT_TRUE(std::ranges::all_of(sent, [](const auto& each) { return each.second.paid.empty(); }));
+}
+
+TEST(AntiEntropy, AFullDiskIsOfferedAboutAMegabyteASecond) {
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    Random random(seed);
+    AntiEntropyWorld world;
+    const bool is_still_full = seed % 4 != 0;
+    if (is_still_full) world.fill_disk(world.slot(1));
+    msg::OwedTold told;
+    told.owed = {{world.partition(), world.slot(1), 77}};
+    const size_t bytes = 1 + random.below(4'000'000), seconds = 12;
+    const size_t offers = AntiEntropyWorld::sent<msg::Merge>(
+                              exchange_beside(world, told, {world.slot(1)}, bytes, 12s))
+                              .size();
+    // The machine ticks each second, so a rest ends at the next whole one.
+    const size_t period = is_still_full ? bytes / 1'000'000 + 1 : 1;
+    EXPECT_GE(offers, seconds / period) << "seed " << seed;
+    if (!is_still_full) continue;
+    EXPECT_LE((offers - 1) * bytes, seconds * 1'000'000) << "seed " << seed;
+  }
 }
 
 TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneHadRoomForItsRecords) {

@@ -47,6 +47,7 @@ class TwoCopies {
       return false;
     const RepairActions::Send asked = std::move(actions_.sends.front());
     actions_.sends.erase(actions_.sends.begin());
+    if (asked.to == unreachable) return true;
     std::visit([&](const auto& message) { answer(asked.to, message); }, asked.message);
     return true;
   }
@@ -64,6 +65,7 @@ class TwoCopies {
   Round rounds[3] = {0, 0, 0};
   MemberNumber silent = 0;  ///< It has lost something.
   MemberNumber full = 0;    ///< It has no room for merges.
+  MemberNumber unreachable = 0;
   std::vector<Round> merged_rounds;
   size_t merges_refused = 0;  ///< So many of the next.
   bool peer_is_old = false;   ///< It lists all keys.
@@ -455,6 +457,26 @@ TEST(PartitionExchange, ARefillNeedsNoRoundThatAFullDiskWouldRefuse) {
   }
 }
 
+TEST(PartitionExchange, AsksForNoRoundThatAFullDiskWouldRefuse) {
+  const auto rounds = [](std::vector<MemberNumber> full, MemberNumber silent, bool is_tombstone) {
+    TwoCopies world({.owners = {1, 2, 3}, .slots = 3, .full = std::move(full)});
+    world.silent = silent;
+    world.copy(1)["a"] = linearizable(5);
+    world.copy(2)["a"] = linearizable(4);
+    Sibling& newest = world.copy(1)["a"].siblings.at(0);
+    newest.tombstone = is_tombstone;
+    if (!is_tombstone) newest.value = SharedBytes("new");
+    EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+    return world.to_agree();
+  };
+  EXPECT_EQ(rounds({2}, 3, false), 0U);
+  EXPECT_EQ(rounds({2, 3}, 0, false), 0U);
+  EXPECT_EQ(rounds({2}, 3, true), 1U);
+  EXPECT_EQ(rounds({2}, 0, false), 1U);
+  EXPECT_EQ(rounds({1}, 3, false), 1U) << "the full disk has the newest value already";
+  EXPECT_EQ(rounds({}, 3, false), 1U);
+}
+
 TEST(PartitionExchange, RecordsThatDoNotFitIntoAnAnswerAreFetchedAgain) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     Random random(seed);
@@ -479,6 +501,24 @@ TEST(PartitionExchange, RecordsThatDoNotFitIntoAnAnswerAreFetchedAgain) {
     ASSERT_EQ(world.run(), PartitionExchange::State::equal) << "seed " << seed;
     EXPECT_EQ(world.copy(1), all) << "seed " << seed;
     EXPECT_EQ(world.copy(2) == all, world.full == 0) << "seed " << seed;
+  }
+}
+
+TEST(PartitionExchange, GoesOnWithoutAThirdSlotThatDoesNotAnswer) {
+  for (const bool is_accepted : {false, true}) {
+    TwoCopies world({.owners = {1, 2, 3}, .slots = 3, .loss_is_accepted = is_accepted});
+    world.unreachable = 3;
+    world.silent = 1;
+    world.copy(2)["a"] = linearizable(4);
+    world.copy(3)["a"] = linearizable(5);
+    for (const char* key : {"x", "y", "z"}) world.copy(2)[key] = record_of(2, 1);
+    EXPECT_EQ(world.run(), PartitionExchange::State::running);
+    world.tick(6s);
+    // The linearizable key needs the third slot, which may have a newer record.
+    EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+    EXPECT_EQ(world.to_agree(), 1U);
+    EXPECT_FALSE(world.copy(1).contains("a"));
+    EXPECT_EQ(world.copy(1).size(), 3U);
   }
 }
 
