@@ -58,8 +58,8 @@ firewall blocks one.
 	Removes member _N_, which must still be running, and adds the one at _ENDPOINT_.
 
 *weight* _N_=_W_
-	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Set the same *weight* in its
-	kv.toml, or *kv-status*(1) reports the difference.
+	Gives the member _W_ times as many replicas as a member of weight 1, or none if _W_ is 0. Unless it is 0, set the same
+	*weight* in its kv.toml, or *kv-status*(1) reports the difference.
 
 *dead* _N_
 	Declares that the member will never return. A dead member counts towards no quorum, and its replicas are rebuilt from the

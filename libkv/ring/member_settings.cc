@@ -18,7 +18,9 @@ std::vector<std::string> differences(const MemberInfo& own, const MemberInfo& ma
   compare("dc", own.labels.dc, mapped.labels.dc, &found);
   compare("rack", own.labels.rack, mapped.labels.rack, &found);
   compare("host", own.labels.host, mapped.labels.host, &found);
-  compare("weight", std::to_string(own.weight), std::to_string(mapped.weight), &found);
+  // kv.toml cannot have the weight 0.
+  if (mapped.weight != 0)
+    compare("weight", std::to_string(own.weight), std::to_string(mapped.weight), &found);
   for (int daemon = 0; daemon < kDaemonKinds; ++daemon) {
     const auto kind = static_cast<DaemonKind>(daemon);
     compare("the endpoint of " + std::string(to_string(kind)), own.endpoint(kind),

@@ -23,5 +23,11 @@ TEST(MemberSettings, NamesWhatDiffersAndNothingThatIsLeftOut) {
                 "cluster map"}));
 }
 
+TEST(MemberSettings, AWeightOfZeroInTheMapIsNoDifference) {
+  MemberInfo own, mapped;
+  mapped.weight = 0;
+  EXPECT_TRUE(differences(own, mapped).empty());
+}
+
 }  // namespace
 }  // namespace kv
