@@ -21,7 +21,7 @@ user:2  Grace
 The default format is *--tsv*, and *kv-put*(1) can read all *FORMATS*. Records are fetched in pages, so memory is bounded.
 
 A scan is not a snapshot: it may or may not show concurrent writes and deletes. It does include every key that exists for the
-whole scan. For that it needs one replica of each partition that has lost no data, and otherwise exits 3.
+whole scan. For that it needs one replica of each partition that has lost no data. Otherwise it exits 3, or warns as follows.
 
 As a last resort, a sloppy scan reads from restarted members that the voters have not yet confirmed, and from partitions whose
 replicas have all lost data. It then warns that keys may be missing or old; the exit code does not change. With *--strict* it
