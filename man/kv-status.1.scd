@@ -89,7 +89,8 @@ A _trouble:_ line reports a problem that needs an admin:
 *--json*
 	Print one JSON object with _cluster_, _epoch_, _partitions_, _verdict_, _voters_, _members_, _proofs_, and the arrays of text
 	_disagreements_, _purge\_waits_ and _troubles_. The _verdict_ has _partitions_, _reads\_fail_, _writes\_fail_, _keyspaces_,
-	_next_, and during an overload _overloaded_. _proofs_ has _placement_, _partition_ and _seconds\_since\_proven\_equal_ for
+	_next_, and, if they are true, _overloaded_ and _some\_cp\_reads\_fail_ (of keys that a full disk has missed).
+	_proofs_ has _placement_, _partition_ and _seconds\_since\_proven\_equal_ for
 	each partition with several replicas. A daemon that is down is not among the _troubles_, so monitor with *--check*.
 
 	A member also has _reclaimable\_bytes_, _hints\_unreadable_, _trees\_building_ (partitions that cannot be compared yet) and

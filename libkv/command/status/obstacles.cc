@@ -37,6 +37,16 @@ std::string describe_cluster(const ClusterSize& size) {
          listed(size.answering);
 }
 
+/// Returns true if the member is leaving, and has no replica to refill first.
+bool leaves_as_it_is(const ClusterSurvey& survey, MemberNumber member) {
+  const auto is_leaving = [member](const MemberInfo& each) {
+    return each.number == member && each.state == MemberState::leaving;
+  };
+  const auto is_own = [member](const Copy& copy) { return std::get<0>(copy) == member; };
+  return std::ranges::any_of(members_of_report(survey.ring), is_leaving) &&
+         std::ranges::none_of(refilling_copies(survey, true), is_own);
+}
+
 class ObstacleSearch {
  public:
   explicit ObstacleSearch(const ClusterSurvey& survey) : survey_(survey) {}
@@ -291,7 +301,8 @@ std::vector<std::string> blockers(const ClusterSurvey& survey) {
     const std::string remedy = remedy_for_full_disk(survey, member.member);
     found.push_back("the disk of member " + std::to_string(member.member) +
                     " is full, so it stores no new values: free space there" +
-                    (remedy.empty() ? "" : ", or, if none can be freed, " + remedy));
+                    (remedy.empty() ? "" : ", or, if none can be freed, " + remedy) +
+                    (leaves_as_it_is(survey, member.member) ? ", or wait until it has left" : ""));
   }
   return found;
 }

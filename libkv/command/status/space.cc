@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "libkv/command/status/impairments.h"
+
 namespace kv {
 
 std::string purge_obstacle_text(const std::string& kind, MemberNumber member) {
@@ -18,12 +20,18 @@ std::string purge_obstacle_text(const std::string& kind, MemberNumber member) {
 std::vector<std::string> purge_waits(const ClusterSurvey& survey) {
   std::set<std::string> waits;
   bool has_dead = false, has_repair = false;
+  std::set<MemberNumber> lossy;
+  for (const Impairment& each : impairments(survey))
+    if (each.cause == Impairment::Cause::link) lossy.insert(each.member);
   for (const MemberSurvey& member : survey.members) {
     if (is_declared_dead(survey, member.member)) continue;
     has_dead |= member.node().dead_bytes.value_or(0) > 0;
     has_repair |= member.repair().answered;
-    for (const RepairReport::PurgeObstacle& each : member.repair().purge_obstacles)
-      waits.insert(purge_obstacle_text(each.kind, each.member));
+    for (const RepairReport::PurgeObstacle& each : member.repair().purge_obstacles) {
+      // To a leader behind a bad link, it is the others that seem silent.
+      const bool is_own = each.kind == "silent" && lossy.contains(member.member);
+      waits.insert(purge_obstacle_text(each.kind, is_own ? member.member : each.member));
+    }
   }
   if (has_dead && !has_repair) waits.insert("a kv-repair to run");
   return {waits.begin(), waits.end()};

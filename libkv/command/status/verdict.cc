@@ -118,6 +118,8 @@ struct Failing {
   uint64_t partitions = 0;
   std::vector<uint64_t> reads, writes;
   std::set<std::string> keyspaces;  ///< In which they fail.
+  /// The only majority of a cp partition includes a full disk, which cannot catch up on a key.
+  bool some_cp_reads = false;
   size_t count() const { return reads.size() + writes.size(); }
 };
 
@@ -177,6 +179,8 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
                               ? copies(takers, uncounted).slots > 0 &&
                                     suffices(copies(takers, unjudged), keyspace, "w")
                               : suffices(writable, keyspace, "w");
+        failing.some_cp_reads |= is_cp && is_read && !is_written &&
+                                 copies(up, silent).slots < elements_at(row, {"slots"}).size();
         if (lacks_time) {
           is_read = is_read && !(is_cp && has_default_ttl(keyspace));
           is_written = is_written && !has_default_ttl(keyspace) && !flag_at(keyspace, {"lww"});
@@ -266,6 +270,8 @@ std::string verdict_text(const Report& status) {
       text += (&name == &named.front() ? ", in keyspace " : ", ") +
               std::string(name.as_text().value_or(""));
   }
+  if (flag_at(status, {"verdict", "some_cp_reads_fail"}))
+    text += ", and so do reads of the cp keys that a full disk has missed";
   const std::string next = text_at(status, {"verdict", "next"});
   return next.empty() ? text : text + "; next: " + next;
 }
@@ -284,6 +290,7 @@ Report verdict_of(const ClusterSurvey& survey, const Report& members) {
   Report verdict = Report::object().set("partitions", failing.partitions);
   verdict.set("keyspaces", std::move(keyspaces)).set("reads_fail", failing.reads.size());
   verdict.set("writes_fail", failing.writes.size()).set("next", next_command(survey, members));
+  if (failing.some_cp_reads) verdict.set("some_cp_reads_fail", true);
   if (overload_text(survey)) verdict.set("overloaded", true);
   return verdict;
 }

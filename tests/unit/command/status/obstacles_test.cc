@@ -6,6 +6,7 @@
 #include "libkv/command/status/impairments.h"
 #include "libkv/command/status/settled.h"
 #include "libkv/command/status/slow_members.h"
+#include "libkv/command/status/space.h"
 #include "tests/unit/command/status/survey_sample.h"
 
 namespace kv {
@@ -223,6 +224,34 @@ TEST(Impairments, TheMemberBehindABadLinkIsNamedAndNotThoseThatItAccuses) {
   ASSERT_EQ(impairments(survey).size(), 1U);
   EXPECT_EQ(impairments(survey)[0].member, 2);
   EXPECT_NE(verdict_text(status_of(survey)).find("A link loses packets"), std::string::npos);
+}
+
+TEST(Impairments, APurgeWaitsForItsLossyLeaderAndNotForThoseThatItAccuses) {
+  ClusterSurvey survey = sample_survey();
+  daemon_of(survey, 1, "repair")
+      ->set("purge_obstacles",
+            Report::array().append(Report::object().set("kind", "silent").set("member", 3)));
+  EXPECT_TRUE(begins_a_line(purge_waits(survey), "member 3, which runs"));
+  report_stalls(survey, 1, {2, 3}, 3, 3);
+  EXPECT_EQ(purge_waits(survey), std::vector{purge_obstacle_text("silent", 1)});
+}
+
+TEST(Obstacles, CpReadsFailInPartIfTheOnlyMajorityHasAFullDisk) {
+  ClusterSurvey survey = sample_survey();
+  const Report keyspace =
+      Report::object().set("name", "cp").set("kind", "cp").set("n", 3).set("r", 2).set("w", 2);
+  survey.ring.set("keyspaces", Report::array().append(keyspace));
+  const auto says_so = [&] {
+    return verdict_text(status_of(survey)).find("reads of the cp keys") != std::string::npos;
+  };
+  for (const size_t member : {1, 2}) daemon_of(survey, member, "node")->set("disk_is_full", true);
+  EXPECT_FALSE(says_so()) << "each acknowledged value is on a majority that runs";
+  daemon_of(survey, 2, "node")->set("disk_is_full", false);
+  silence(survey, 3);
+  for (const size_t member : {1, 2}) set_liveness(survey, member, 3, "down");
+  EXPECT_TRUE(says_so());
+  daemon_of(survey, 1, "node")->set("disk_is_full", false);
+  EXPECT_FALSE(says_so());
 }
 
 TEST(Impairments, NoOtherMemberCanStopWhileQuorumsWouldNeedALossyOne) {

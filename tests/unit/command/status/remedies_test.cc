@@ -211,6 +211,14 @@ TEST(Remedies, AMemberIsLostDuringAnyChange) {
   });
 }
 
+TEST(Remedies, AFullMemberThatLeavesNeedsNoSpace) {
+  Cluster cluster{.map = map_with(4, {.n = 3}), .full = {4}};
+  cluster.map.members.back().state = MemberState::leaving;
+  const std::vector<std::string> found = blockers(cluster.survey());
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_TRUE(found[0].ends_with("or wait until it has left")) << found[0];
+}
+
 TEST(Remedies, ADiskFillsDuringAnyChange) {
   for_each_victim([](Cluster cluster, MemberNumber victim) {
     cluster.full.insert(victim);
