@@ -11,6 +11,10 @@ namespace kv::redis {
 
 namespace {
 
+/// A batch ends after this many operations in a row that it could not commit, since they are
+/// likely to run in vain.
+constexpr size_t kUncommittableMax = 16;
+
 /// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
 bool allows_split(const Reply& failure) {
   return (limit_of(failure) && !is_size_error(failure)) || failure.text.starts_with("CROSSSLOT ");
@@ -223,7 +227,8 @@ size_t KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions,
                          ? KeyOutcome{.is_aborted = true}
                          : run_steps(operation.steps, keys, context_.link, &reply_bytes));
     if (waiting_.size() == 1 || !hides_creation()) committable = batch_.size();
-    if (runs_singly_ || batch_.size() == first_.batch_max || keys.has_guessed() ||
+    if (runs_singly_ || batch_.size() == first_.batch_max ||
+        batch_.size() - committable == kUncommittableMax || keys.has_guessed() ||
         batch_.back().failure || reply_bytes >= thresholds.redis_batch_reply_bytes ||
         context_.link.now() >= end)
       break;
