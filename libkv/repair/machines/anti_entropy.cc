@@ -323,22 +323,27 @@ void AntiEntropy::note_refused_bytes(const Running& ended, Instant now) {
   if (exchange.state() == PartitionExchange::State::equal && !exchange.leaves_peer_behind()) return;
   const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(exchange.bytes_moved());
   for (const MemberNumber member : {ended.task.one, ended.task.other}) {
-    if (!view_.has_full_disk(member)) continue;
+    const bool was_source = member == ended.task.other && restores_own_replica(ended.task);
+    if (!view_.has_full_disk(member) || was_source) continue;
     Instant& until = full_rests_until_[member];
     until = std::min(std::max(until, now) + rest, now + kFullRestMax);
   }
 }
 
-/// A replica that is filled, refilled or mended does not wait: it needs only what the peer has.
+/// Returns true if the own replica is being filled, refilled or mended from the task's peer.
+bool AntiEntropy::restores_own_replica(const RepairTask& task) const {
+  return task.one == self_ &&
+         (refills_.contains(task.partition) || damaged_.contains(task.partition) ||
+          peers_.filled_slot(task.partition) != nullptr);
+}
+
+/// A replica that needs only what a full peer has does not wait for that peer's rest.
 bool AntiEntropy::rests_for_full_disk(const RepairTask& task, Instant now) const {
   const auto rests = [&](MemberNumber member) {
     const auto until = full_rests_until_.find(member);
     return until != full_rests_until_.end() && now < until->second && view_.has_full_disk(member);
   };
-  if (!rests(task.other)) return rests(task.one);
-  const bool needs_peer = refills_.contains(task.partition) || damaged_.contains(task.partition) ||
-                          peers_.filled_slot(task.partition) != nullptr;
-  return rests(task.one) || task.one != self_ || !needs_peer;
+  return rests(task.one) || (rests(task.other) && !restores_own_replica(task));
 }
 
 /// Returns true if more than the trees tells that one of the copies lacks something.

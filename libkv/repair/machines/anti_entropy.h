@@ -130,6 +130,7 @@ class AntiEntropy {
   Pace& pace_of(MemberNumber member);
   void pace_copies(const PartitionExchange& exchange);
   void note_refused_bytes(const Running& ended, Instant now);
+  bool restores_own_replica(const RepairTask& task) const;
   bool rests_for_full_disk(const RepairTask& task, Instant now) const;
   bool lacks_something(const RepairTask& task) const;
   bool refills_beside_full_disk(const PartitionKey& partition) const;

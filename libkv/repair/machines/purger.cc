@@ -35,6 +35,13 @@ bool contains_kind(const std::set<PurgeObstacle>& obstacles, PurgeObstacle::Kind
   return std::ranges::count(obstacles, kind, &PurgeObstacle::kind) > 0;
 }
 
+bool owns_slot(const ClusterMap& map, MemberNumber member) {
+  for (const Placement& placement : map.placements)
+    for (const PartitionRow& row : placement.table)
+      if (std::ranges::count(row.slots, member, &Slot::owner) > 0) return true;
+  return false;
+}
+
 auto order_of(const msg::KeyDigest& key) {
   return std::make_tuple(key.keyspace, key.key.view(), key.digest.high, key.digest.low);
 }
@@ -146,9 +153,11 @@ bool Purger::can_spare_lossy(MemberNumber member, Instant now) const {
     return found != loss_debt_ends_.end() && found->second >= now + debt;
   };
   const auto is_well = [&](const MemberInfo& other) {
-    return other.number == member || other.state == MemberState::dead ||
-           (is_present(other.number) && !view_.has_full_disk(other.number) &&
-            !has_debt(other.number, kLossyDebt / 2));
+    if (other.number == member) return true;
+    if (other.state == MemberState::dead) return !owns_slot(*view_.map, other.number);
+    return is_present(other.number) && !view_.has_full_disk(other.number) &&
+           !obstacles_.contains({PurgeObstacle::Kind::refilling, other.number}) &&
+           !has_debt(other.number, kLossyDebt / 2);
   };
   return view_.map && has_debt(member, kLossyDebt) &&
          std::ranges::any_of(view_.map->placements,

@@ -205,12 +205,15 @@ TEST_F(PurgerTest, ALossyMemberIsWaitedForWhileAnotherIsDown) {
   pass(10s);
   kill_keys_of_both_kinds();
   stop_node(slots_[1]);
-  look();
-  lose_packets({slots_[2]}, 50, random);
-  stripped_.clear();
-  lose_packets({slots_[2]}, 50, random);
-  EXPECT_EQ(stripped_.size(), 2U);
-  EXPECT_EQ(waits_for(), std::set<MemberNumber>{slots_[1]});
+  for (const MemberState state : {MemberState::active, MemberState::dead}) {
+    map_.members.at(slots_[1] - 1U).state = state;
+    look();
+    lose_packets({slots_[2]}, 50, random);
+    stripped_.clear();
+    lose_packets({slots_[2]}, 50, random);
+    EXPECT_EQ(stripped_.size(), 2U);
+    EXPECT_EQ(waits_for(), std::set<MemberNumber>{slots_[1]});
+  }
 }
 
 TEST_F(PurgerTest, AFallbackThatIsLossyBeforeItsFirstAnswerHoldsUpNoCpTombstone) {
