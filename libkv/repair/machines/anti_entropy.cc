@@ -330,7 +330,7 @@ void AntiEntropy::note_refused_bytes(const Running& ended, Instant now) {
   }
 }
 
-/// Returns true if the own replica is being filled, refilled or mended from the task's peer.
+/// Returns true if the local replica is being filled, refilled or repaired from the peer.
 bool AntiEntropy::restores_own_replica(const RepairTask& task) const {
   return task.one == self_ &&
          (refills_.contains(task.partition) || damaged_.contains(task.partition) ||
