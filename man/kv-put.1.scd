@@ -119,7 +119,10 @@ records time out when many large values suddenly follow small ones.
 	Write the failed records of a stream to _FILE_ as JSON Lines, which *kv-put --jsonl* can retry. Each has _record_ (the line
 	number, or with *-0* the record number, from 1), _reason_, and its key, value, context, ttl and expiry. A malformed record
 	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved. Correct those in the input, and load them from
-	there. A retry needs *--keyspace* again, but not *--ttl*, *--key-prefix* or *--key-column*.
+	there.
+
+	Give a retry the same options, such as *--keyspace*, *--keep-expiry* and *--if-absent*, without which it would replace
+	the existing values. Leave out those for the input's format, columns and key prefix, and *--resume*.
 
 	_FILE_ must be a regular file other than the input. It is overwritten, but a resumed run appends to it.
 

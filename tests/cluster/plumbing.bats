@@ -723,7 +723,19 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   grep -q 'correct it in the first input' err
   assert_exit 2 kv-put --jsonl --key-column key <bad
   grep -q 'retry it without --key-column' err
+  assert_exit 2 kv-put --jsonl --key-column key --value-column value --key-prefix p: <bad
+  grep -q 'retry it without --key-column' err
   kv-scan --jsonl --expiry | jq -e '.value == "{\"id\":1}" and .expiry != null'
+}
+
+@test "--ttl does not shorten the life of a rejected record that has its own expiry" {
+  use_shared_cluster 1 --partitions 8
+  kv-put --ttl 2400h key value
+  kv-scan --jsonl --expiry >records
+  assert_exit 2 kv-put --jsonl --keep-expiry --ttl 1s --keyspace "$KV_KEYSPACE-late" --rejects bad <records
+  jq -e 'has("expiry") and (has("ttl") | not)' bad
+  assert_exit 0 kv-put --jsonl <bad
+  grep -q -- '--keep-expiry stores it' err
 }
 
 @test "what is stored is its owner's alone" {

@@ -204,7 +204,8 @@ class BulkPut {
     // A retry without --ttl must not store the value for good.
     const std::string option_ttl =
         std::to_string(std::chrono::ceil<std::chrono::milliseconds>(options_.ttl).count()) + "ms";
-    if (options_.ttl > Duration()) record.ttl = option_ttl;
+    const bool has_own_expiry = options_.keeps_expiry && sent.expiry;
+    if (options_.ttl > Duration() && !has_own_expiry) record.ttl = option_ttl;
     if (sent.ttl) record.ttl = *sent.ttl;
     if (sent.expiry) record.expiry = *sent.expiry;
     keep(rejects_line({sent.place, reason, record, options_.tombstones}));
