@@ -377,7 +377,7 @@ A member that is down may have old values or undelivered hints, so it delays som
 
 A member with undeliverable hints counts as in the second row, and a refilling replica as in the third. So does a replica with a
 full disk, for the records that it has missed. A member counts as down for 30 seconds after its link has stalled, or while it keeps
-losing packets and all others are well, and for a minute after it has left a question unanswered for 30 seconds. Unless all
+losing packets, all others are well and every N is at least 3. It also does for a minute after it has left a question unanswered for 30 seconds. Unless all
 members run version 0.5.0 or later, only the first row holds. A partition has up to four fallbacks, so with N = 3 and up to seven
 members, each has a role in every partition. A tombstone takes its key and about 50 bytes.
 

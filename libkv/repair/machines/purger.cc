@@ -160,7 +160,7 @@ bool Purger::can_spare_lossy(MemberNumber member, Instant now) const {
            !has_debt(other.number, kLossyDebt / 2);
   };
   return view_.map && has_debt(member, kLossyDebt) &&
-         std::ranges::any_of(view_.map->placements,
+         std::ranges::all_of(view_.map->placements,
                              [](const Placement& placement) { return placement.n > 2; }) &&
          std::ranges::all_of(view_.map->members, is_well);
 }

@@ -64,12 +64,8 @@ bool RegisterChoice::is_round_refused() const {
                          !fetched->record.intent && fetched->record.siblings != newest->siblings;
     if (refuses) refusing += static_cast<size_t>(std::ranges::count(slots_.owners, member));
   }
-  // The slot of a dead owner takes part through its successor, once that has been filled.
-  const auto succeeded =
-      static_cast<size_t>(std::ranges::count_if(slots_.moving, [this](const Slot& slot) {
-        return slot.stage == SlotStage::read_new && !contains(slots_.owners, slot.owner);
-      }));
-  return refusing > 0 && votes_.size() + succeeded < slots_.majority + refusing;
+  // A moving slot needs both its owner and its successor, so that of a dead owner never counts.
+  return refusing > 0 && votes_.size() < slots_.majority + refusing;
 }
 
 /// Returns the record that a majority holds. If so many replicas are lost that no round can

@@ -477,14 +477,14 @@ TEST(PartitionExchange, AsksForNoRoundThatAFullDiskWouldRefuse) {
   EXPECT_EQ(rounds({}, 3, false), 1U);
 }
 
-TEST(PartitionExchange, ADeadOwnerHelpsARoundOnlyThroughAFilledSuccessor) {
+TEST(PartitionExchange, TheSuccessorOfADeadOwnerDoesNotHelpARound) {
   for (const SlotStage stage : {SlotStage::write_both, SlotStage::read_new}) {
     TwoCopies world(
         {.owners = {1, 2}, .slots = 3, .lost = 1, .moving = {{3, 4, stage}}, .full = {2}});
     world.copy(1)["a"] = linearizable(5);
     world.copy(1)["a"].siblings.at(0).value = SharedBytes("new");
     EXPECT_EQ(world.run(), PartitionExchange::State::failed);
-    EXPECT_EQ(world.to_agree(), stage == SlotStage::read_new ? 1U : 0U);
+    EXPECT_EQ(world.to_agree(), 0U);
   }
 }
 

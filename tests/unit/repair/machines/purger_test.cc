@@ -199,6 +199,21 @@ TEST_F(PurgerTest, TheOnlyMemberThatKeepsLosingPacketsCountsAsAbsent) {
   }
 }
 
+TEST_F(PurgerTest, ALossyMemberIsWaitedForIfAPlacementHasNoMajorityWithoutIt) {
+  Placement pair = map_.placements.at(0);
+  pair.id = 2;
+  pair.n = 2;
+  for (PartitionRow& row : pair.table) row.slots.pop_back();
+  map_.placements.push_back(pair);
+  Random random(1);
+  look();
+  pass(10s);
+  kill_keys_of_both_kinds();
+  look();
+  lose_packets({slots_[1]}, 50, random);
+  EXPECT_TRUE(machine_.obstacles().empty());
+}
+
 TEST_F(PurgerTest, ALossyMemberIsWaitedForWhileAnotherIsDown) {
   Random random(1);
   look();
