@@ -35,6 +35,7 @@ room_sources += files(
   'node_memory.cc',
   'node_service.cc',
   'node_start.cc',
+  'node_verbs.cc',
   'partitions/filling.cc',
   'partitions/hint_tally.cc',
   'partitions/owed.cc',

@@ -64,6 +64,8 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
 
  private:
   struct Receiver;
+  /// The sender of the requests that the service makes of its own replica.
+  static constexpr Asker kSelf{~uint64_t{0}};
 
   NodeService(Environment& environment, Transport& transport, DataDirectory& directory,
               Engine& engine, const MemberInfo& self, const NodeSettings& settings,

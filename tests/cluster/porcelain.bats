@@ -95,7 +95,7 @@ decoded_fields_exist() {
       *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key | *.connection_limit) source=service/identity.cc ;;
       coordinator.stalling.* | coordinator.avoided.*) source=coordinator/coordinator_reports.cc ;;
       gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster*) source=gossip/gossip_reports.cc ;;
-      node.copies_refilling.* | node.size_limits.*) source=node/node_service.cc ;;
+      node.copies_refilling.* | node.size_limits.*) source=node/node_verbs.cc ;;
       repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;
       node.oldest_intents.*) source=node/maintenance/intent_search.cc ;;
