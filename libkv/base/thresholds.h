@@ -153,8 +153,6 @@ struct Thresholds {
   size_t log_direct_group_bytes = 256U << 10;
   /// If a start finds more log segments, it flushes them.
   size_t log_old_segments_max = 16;
-  /// A smaller log segment is replayed without a second thread.
-  size_t log_replay_lane_bytes = 256U << 10;
   /// A larger piece of a memtable gets a block of its own.
   size_t arena_shared_bytes_max = 16U << 10;
   /// A value of this size has a block of its own, so that a walk over keys can skip it.

@@ -75,7 +75,7 @@ void read(const std::vector<std::string>& segments, kv::Sequence flushed,
   kv::Sequence applied = flushed;
   const auto recovered = kv::recover_log(files, {kDirectory, kSecret, flushed, known_durable, {}},
                                          [&applied](const auto& segment) {
-                                           for (const kv::LogRecord& record : segment->records) {
+                                           for (const kv::LogRecord& record : segment.records) {
                                              KV_ASSERT(record.first > applied);
                                              applied = record.last();
                                            }

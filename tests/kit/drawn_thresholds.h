@@ -75,7 +75,7 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(log_shared_record_bytes, 1, 512),
     KV_THRESHOLD(log_direct_group_bytes, 1, 2048),
     KV_THRESHOLD(log_old_segments_max, 1, 4),
-    KV_THRESHOLD(log_replay_lane_bytes, 1, 4096),
+    KV_THRESHOLD(purge_passed_min, 1, 4),
     KV_THRESHOLD(arena_shared_bytes_max, 16, 512),
     KV_THRESHOLD(table_large_value_bytes, 256, 2048),
     KV_THRESHOLD(table_write_bytes, 64, 4096),
@@ -90,7 +90,6 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(client_spread_requests, 1, 16),
     KV_THRESHOLD(requests_per_report, 0, 2),
     KV_THRESHOLD(compared_answers_min, 1, 4),
-    KV_THRESHOLD(purge_passed_min, 1, 4),
 };
 #undef KV_THRESHOLD
 static_assert(kThresholdRanges.size() * sizeof(size_t) == sizeof(Thresholds),

@@ -205,7 +205,7 @@ Result<std::unique_ptr<Engine>> open_memory_engine(Environment& environment, Met
   Pairs pairs;
   KV_ASSIGN(LogRecovery log, recover_log(environment.files, log_to_recover(directory, state),
                                          [&pairs](const auto& segment) {
-                                           for (const LogRecord& record : segment->records)
+                                           for (const LogRecord& record : segment.records)
                                              replay(pairs, record);
                                          }));
   RecoveryReport report = report_of(state, log);

@@ -46,6 +46,7 @@ class LsmOpener {
     if (state_.created) KV_TRY(check_empty(parts_.directory, names));
     KV_TRY(check_levels());
     KV_TRY(remove_strangers(names));
+    for (const TableInfo& info : state_.tables) KV_TRY(open_table(info));
     KV_TRY(replay_log());
     parts_.cache->balance();
     auto engine = std::make_unique<LsmEngine>(environment_, std::move(parts_));
@@ -81,16 +82,13 @@ class LsmOpener {
     return {};
   }
 
-  /// Of those that the manifest names, in its order.
-  Status open_next_table() {
-    const TableInfo& info = state_.tables[opened_tables_++];
+  Status open_table(const TableInfo& info) {
     auto table = std::make_shared<TableFile>(
         info, std::make_shared<TableLife>(info.number, parts_.obsolete, info.file_bytes));
     KV_TRY(check_table(*table));
     levels_[info.level].push_back(std::move(table));
     return {};
   }
-  bool has_tables_to_open() const { return opened_tables_ < state_.tables.size(); }
 
   /// A damaged table stays where it is: reads of its range fail, and only they.
   Status check_table(const TableFile& table) {
@@ -106,19 +104,11 @@ class LsmOpener {
   }
   static KeyRange range_of(const TableInfo& info) { return {info.first_key, info.last_key + '\0'}; }
 
-  /// Tables are opened in between, while a lane adds what a segment brought.
   Status replay_log() {
-    LogReplay replay(environment_.executor, parts_.blocks, parts_.options.memtable_bytes);
-    Status opened;
+    LogReplay replay(parts_.blocks, parts_.options.memtable_bytes);
     KV_ASSIGN(LogRecovery log,
               recover_log(environment_.files, log_to_recover(parts_.directory, state_),
-                          [&](auto segment) {
-                            if (!opened) return;
-                            replay.take(std::move(segment));
-                            if (has_tables_to_open()) opened = open_next_table();
-                          }));
-    while (opened && has_tables_to_open()) opened = open_next_table();
-    KV_TRY(opened);
+                          [&replay](const RecoveredSegment& segment) { replay.take(segment); }));
     view_->version = std::make_shared<const Version>(std::move(levels_), state_.drops);
     view_->waiting = replay.finish();
     view_->active = view_->waiting.front();
@@ -148,7 +138,6 @@ class LsmOpener {
   LsmEngine::Parts parts_;
   ManifestState state_;
   Version::Levels levels_ = Version::Levels(kLevels);
-  size_t opened_tables_ = 0;              // Of state_.tables.
   std::vector<CorruptRange> corruption_;  // Of tables.
   std::shared_ptr<ReadView> view_ = std::make_shared<ReadView>();
 };

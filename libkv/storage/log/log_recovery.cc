@@ -37,14 +37,14 @@ Status write_around(File& file, BytesView bytes, const std::vector<uint64_t>& ba
 
 class LogRecoverer {
  public:
-  using Apply = std::function<void(std::shared_ptr<const RecoveredSegment>)>;
+  using Apply = std::function<void(const RecoveredSegment&)>;
 
   LogRecoverer(FileSystem& files, const LogRecoveryOptions& options, const Apply& apply)
       : files_(files),
         options_(options),
         apply_(apply),
         chain_(options.directory, options.flushed,
-               [this](const LogRecord& record) { segment_->records.push_back(record); }) {}
+               [this](const LogRecord& record) { segment_.records.push_back(record); }) {}
 
   Result<LogRecovery> run() {
     KV_ASSIGN(const std::vector<LogSegmentFile> segments, list_segments());
@@ -102,13 +102,13 @@ class LogRecoverer {
     }
     KV_ASSIGN(auto file, files_.open(path, OpenMode::write));
     KV_ASSIGN(const uint64_t size, file->size());
-    begin_segment();
+    segment_.records.clear();
     const bool is_cut = cut != nullptr && !KV_PLANTED(read_what_was_cut);
-    segment_->bytes.resize(static_cast<size_t>(is_cut ? std::min(size, cut->end_offset) : size));
+    segment_.bytes.resize(static_cast<size_t>(is_cut ? std::min(size, cut->end_offset) : size));
     KV_TRY(read_bytes(*file, path, size));
     const Sequence before = chain_.last_sequence();
     const uint64_t salt = log_salt(options_.secret, segment.number);
-    LogSegmentScan scan = scan_log_segment(segment_->view(), salt);
+    LogSegmentScan scan = scan_log_segment(segment_.view(), salt);
     scan.unreadable = bad_;
     KV_TRY(chain_.add(path, scan, {durable}));
     // The next segment vouches for the end of one, if something of it counts.
@@ -117,7 +117,7 @@ class LogRecoverer {
     found_.segments.push_back({path, chain_.last_sequence(), size});
     apply_(segment_);
     if (is_last && chain_.last_sequence() != before && !KV_PLANTED(trust_the_page_cache))
-      KV_TRY(make_durable(*file, segment_->view()));
+      KV_TRY(make_durable(*file, segment_.view()));
     return {};
   }
 
@@ -149,23 +149,16 @@ class LogRecoverer {
   /// be recovered from. Errors: io.
   Status read_bytes(File& file, const std::string& path, uint64_t file_bytes) {
     bad_.clear();
-    const auto read = file.read_at(0, segment_->bytes);
+    const auto read = file.read_at(0, segment_.bytes);
     if (read) {
-      segment_->bytes.resize(*read);
+      segment_.bytes.resize(*read);
       return {};
     }
-    bad_ = read_around(file, segment_->bytes);
+    bad_ = read_around(file, segment_.bytes);
     if (bad_.empty()) return {};
     if (bad_.size() * kLogPieceBytes >= file_bytes) return fail(read.error());
     unreadable_.push_back({path, bad_.front(), "cannot be read: " + read.error().what, {}});
     return {};
-  }
-
-  /// Two in turns: fresh memory of this size costs more than reading into it.
-  void begin_segment() {
-    std::swap(segment_, segment_before_);
-    if (segment_ == nullptr) segment_ = std::make_shared<RecoveredSegment>();
-    segment_->records.clear();
   }
 
   /// What is taken for data must be on the disk before anybody builds on it. After a crash of the
@@ -186,16 +179,14 @@ class LogRecoverer {
   std::vector<CorruptRange> unreadable_;  // Pieces of segments, whatever was there.
   std::vector<uint64_t> bad_;             // Of the segment that is being read.
   std::vector<LogCut> ends_;  // Of the last segment of which something counts, and those behind.
-  std::shared_ptr<RecoveredSegment> segment_;  // The one that is being read.
-  std::shared_ptr<RecoveredSegment> segment_before_;
+  RecoveredSegment segment_;  // The one that is being read.
   LogChain chain_;
 };
 
 }  // namespace
 
-Result<LogRecovery> recover_log(
-    FileSystem& files, const LogRecoveryOptions& options,
-    const std::function<void(std::shared_ptr<const RecoveredSegment>)>& apply) {
+Result<LogRecovery> recover_log(FileSystem& files, const LogRecoveryOptions& options,
+                                const std::function<void(const RecoveredSegment&)>& apply) {
   return LogRecoverer(files, options, apply).run();
 }
 

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,7 +15,6 @@
 #include "libkv/base/result.h"
 #include "libkv/storage/log/log_scan.h"
 #include "libkv/storage/log_cut.h"
-#include "libkv/storage/memory/huge_page.h"
 #include "libkv/storage/recovery_report.h"
 #include "libkv/storage/sequence.h"
 
@@ -52,17 +50,15 @@ struct LogRecovery {
 
 /// What counts of one segment: the records above `flushed` that bring operations, in order.
 struct RecoveredSegment {
-  HugePageVector<char> bytes;  ///< Into which the records point.
+  std::vector<char> bytes;  ///< Into which the records point.
   std::vector<LogRecord> records;
 
   BytesView view() const { return {bytes.data(), bytes.size()}; }
 };
 
-/// Calls `apply` for each segment that may hold what is not flushed, oldest first. It may go on
-/// using the one before until it returns, and the last one for as long as it likes. Errors: io,
-/// format.
-Result<LogRecovery> recover_log(
-    FileSystem& files, const LogRecoveryOptions& options,
-    const std::function<void(std::shared_ptr<const RecoveredSegment>)>& apply);
+/// Calls `apply` for each segment that may hold what is not flushed, oldest first. The segment is
+/// valid only during the call. Errors: io, format.
+Result<LogRecovery> recover_log(FileSystem& files, const LogRecoveryOptions& options,
+                                const std::function<void(const RecoveredSegment&)>& apply);
 
 }  // namespace kv

@@ -211,7 +211,7 @@ void BlockPool::set_free_slabs(Region* region, uint32_t free_slabs) {
 }
 
 BlockPool::Region* BlockPool::new_region() {
-  return new (new_huge_pages(1)) Region;
+  return new (new_huge_page()) Region;
 }
 
 void BlockPool::free_region(Region* region) {

@@ -25,19 +25,6 @@ uint8_t fingerprint_of(BytesView key) {
   return static_cast<uint8_t>(hash64(key));
 }
 
-/// Has the bytes that insert() copies in the cache: one after the other's memory is waited for at
-/// the same time. Told to prefetch them, the processor waits for a part of them later all the same.
-void touch(std::span<const Entry* const> entries) {
-  const auto read = [](const char* at) {
-    static_cast<void>(*static_cast<const volatile char*>(at));
-  };
-  for (const Entry* entry : entries) {
-    if (!entry->key.empty()) read(entry->key.data());
-    for (size_t at = 0; at < std::min<size_t>(entry->value.size(), 256); at += kCacheLine)
-      read(entry->value.data() + at);
-  }
-}
-
 /// Sets the slices of keys that are in any order.
 void rank(std::span<FingerprintTree::Ranked> keys) {
   size_t prefix = ~size_t{0};
@@ -133,7 +120,6 @@ struct FingerprintTree::Inner : Node {
   }
   size_t child_for(const Place& place) const;
   int compare_prefix(BytesView key) const;
-  bool is_below(BytesView key, size_t separator) const;
   size_t separators_up_to(BytesView key, bool inclusive) const;
 };
 
@@ -151,14 +137,6 @@ int FingerprintTree::Inner::compare_prefix(BytesView key) const {
 }
 
 /// Whether `key` is below that separator, which is looked at only where the slices do not tell.
-bool FingerprintTree::Inner::is_below(BytesView key, size_t separator) const {
-  const int order = compare_prefix(key);
-  if (order != 0) return order < 0;
-  const uint64_t slice = key_slice(key, prefix);
-  if (slice != slices()[separator]) return slice < slices()[separator];
-  return key < separators()[separator]->key();
-}
-
 /// How many separators are below `key`, or at it if `inclusive`.
 size_t FingerprintTree::Inner::separators_up_to(BytesView key, bool inclusive) const {
   const int order = compare_prefix(key);
@@ -194,20 +172,9 @@ struct FingerprintTree::Path {
     return nullptr;
   }
   const ChainedEntry* high() const {
-    const Step* step = step_to_high();
-    return step != nullptr ? step->inner->separators()[step->child] : nullptr;
-  }
-  /// Whether the leaf's range ends above `key`.
-  bool ends_above(BytesView key) const {
-    const Step* step = step_to_high();
-    return step == nullptr || step->inner->is_below(key, step->child);
-  }
-
- private:
-  /// Where the separator on the leaf's right is: the first one behind the child that was taken.
-  const Step* step_to_high() const {
     for (size_t at = depth; at-- > 0;)
-      if (steps[at].child < steps[at].inner->count) return &steps[at];
+      if (steps[at].child < steps[at].inner->count)
+        return steps[at].inner->separators()[steps[at].child];
     return nullptr;
   }
 };
@@ -303,40 +270,17 @@ const ChainedEntry* FingerprintTree::find(BytesView key) const {
 void FingerprintTree::insert(const Entry& entry) {
   Path path;
   Leaf* leaf = descend({Place::Where::at, entry.key}, path);
-  insert_at(path, leaf, entry);
-}
-
-void FingerprintTree::insert_sorted(std::span<const Entry* const> entries) {
-  Path path;
-  Leaf* leaf = nullptr;
-  for (size_t at = 0; at < entries.size(); ++at) {
-    if (at % kKeysTogether == 0)
-      touch(entries.subspan(at, std::min(kKeysTogether, entries.size() - at)));
-    const Entry& entry = *entries[at];
-    if (leaf == nullptr || !path.ends_above(entry.key)) {
-      path.depth = 0;
-      leaf = descend({Place::Where::at, entry.key}, path);
-    }
-    if (insert_at(path, leaf, entry)) leaf = nullptr;
-  }
-}
-
-/// True if the leaf at the end of `path` was split, and the path with it.
-bool FingerprintTree::insert_at(Path& path, Leaf* leaf, const Entry& entry) {
   const uint8_t fingerprint = fingerprint_of(entry.key);
   if (auto* slot = leaf->find(entry.key, fingerprint)) {
     const ChainedEntry* older = slot->load(std::memory_order_relaxed);
     KV_ASSERT(entry.sequence > older->sequence());
     slot->store(ChainedEntry::create(arena_, entry, older), std::memory_order_release);
-    return false;
+    return;
   }
   const ChainedEntry* added = ChainedEntry::create(arena_, entry, nullptr);
-  if (leaf->count.load(std::memory_order_relaxed) == kLeafSlots) {
-    split(path, leaf, added, fingerprint);
-    return true;
-  }
+  if (leaf->count.load(std::memory_order_relaxed) == kLeafSlots)
+    return split(path, leaf, added, fingerprint);
   leaf->append(added, fingerprint);
-  return false;
 }
 
 /// When a full leaf is split, this key and those above it go to the right: the median, or if the

@@ -131,19 +131,6 @@ void Memtable::add(const Entry& entry) {
   removals_ += entry.kind == EntryKind::removal ? 1 : 0;
 }
 
-void Memtable::add_sorted(std::span<const Entry* const> entries) {
-  Sequence last = last_sequence_;
-  for (const Entry* entry : entries) {
-    KV_ASSERT(entry->sequence > last_sequence_ && entry->sequence <= kSequenceMax);
-    last = std::max(last, entry->sequence);
-    raw_bytes_ += entry->key.size() + entry->value.size();
-    removals_ += entry->kind == EntryKind::removal ? 1 : 0;
-  }
-  entries_.insert_sorted(entries);
-  last_sequence_ = last;
-  count_ += entries.size();
-}
-
 void Memtable::add_drop(RangeDrop drop) {
   KV_ASSERT(drop.sequence > last_sequence_ && drop.sequence <= kSequenceMax);
   last_sequence_ = drop.sequence;

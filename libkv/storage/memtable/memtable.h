@@ -5,7 +5,6 @@
 
 #include <memory>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -25,8 +24,6 @@ class Memtable : public std::enable_shared_from_this<Memtable> {
 
   /// REQUIRES: one writer at a time; sequences only rise.
   void add(const Entry& entry);
-  /// The same for many: ordered by key and of one key the oldest first, all above those before.
-  void add_sorted(std::span<const Entry* const> entries);
   /// Of a whole range, to be carried to the flush: it is the view that shows it to readers. The
   /// same is required.
   void add_drop(RangeDrop drop);

@@ -10,7 +10,6 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/random.h"
-#include "libkv/base/thread_executor.h"
 #include "libkv/storage/write_batch.h"
 
 namespace kv {
@@ -43,14 +42,14 @@ class WrittenLog {
   }
 
   /// What was written since the last call.
-  std::shared_ptr<const RecoveredSegment> segment() {
-    const auto made = std::make_shared<RecoveredSegment>();
+  RecoveredSegment segment() {
+    RecoveredSegment made;
     for (const Pending& pending : pending_)
-      made->bytes.insert(made->bytes.end(), pending.payload.begin(), pending.payload.end());
+      made.bytes.insert(made.bytes.end(), pending.payload.begin(), pending.payload.end());
     size_t at = 0;
     for (const Pending& pending : pending_) {
-      const BytesView payload = made->view().substr(at, pending.payload.size());
-      made->records.push_back({at, pending.kind, pending.first, 0, pending.count, payload});
+      const BytesView payload = made.view().substr(at, pending.payload.size());
+      made.records.push_back({at, pending.kind, pending.first, 0, pending.count, payload});
       at += payload.size();
     }
     pending_.clear();
@@ -111,8 +110,7 @@ void expect_whole_batches(const Memtables& newest_first, const WrittenLog& log) 
 
 class LogReplayTest : public ::testing::Test {
  public:
-  ThreadExecutor executor_;
-  LogReplay replay_{executor_, nullptr, kMemtableBytes};
+  LogReplay replay_{nullptr, kMemtableBytes};
   Random random_{5};
   WrittenLog log_;
 };
@@ -133,29 +131,6 @@ TEST_F(LogReplayTest, HoldsEveryVersionAndEachBatchWhole) {
   EXPECT_EQ(memtables.front()->last_sequence(), log_.last());
   expect_every_version(memtables, log_);
   expect_whole_batches(memtables, log_);
-}
-
-TEST_F(LogReplayTest, OfSegmentsThatAreAddedOnALane) {
-  for (int segment = 0; segment < 6; ++segment) {
-    for (int i = 0; i < 400; ++i) log_.batch(random_, 20);
-    const auto taken = log_.segment();
-    ASSERT_GT(taken->bytes.size(), 300u << 10);
-    replay_.take(taken);
-  }
-  const Memtables memtables = replay_.finish();
-  expect_every_version(memtables, log_);
-  expect_whole_batches(memtables, log_);
-}
-
-TEST_F(LogReplayTest, MayEndWhileASegmentIsBeingAdded) {
-  for (int i = 0; i < 4000; ++i) log_.batch(random_, 20);
-  const auto segment = log_.segment();
-  for (int i = 0; i < 20; ++i) {
-    auto replay = std::make_unique<LogReplay>(executor_, nullptr, kMemtableBytes);
-    replay->take(segment);
-    replay.reset();
-    EXPECT_EQ(segment.use_count(), 1);
-  }
 }
 
 TEST_F(LogReplayTest, DropsStandWhereTheyWereWritten) {

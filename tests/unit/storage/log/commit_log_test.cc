@@ -53,7 +53,7 @@ class CommitLogTest : public ::testing::Test {
     size_t bytes = 0;
     const auto found =
         recover_log(process_.environment().files, {"log", kSecret, 0, 0}, [&](const auto& segment) {
-          for (const LogRecord& record : segment->records) {
+          for (const LogRecord& record : segment.records) {
             EXPECT_EQ(record.first, expected);
             expected = record.last() + 1;
             WriteBatch::for_each(record.payload, [&](const WriteBatch::Operation& operation) {
@@ -198,7 +198,7 @@ TEST_F(CommitLogTest, SegmentsAreRecycledOnlyWhenReleased) {
   Sequence first = 0, last = 0;
   const auto found =
       recover_log(process_.environment().files, {"log", kSecret, 20, 0}, [&](const auto& segment) {
-        for (const LogRecord& record : segment->records) {
+        for (const LogRecord& record : segment.records) {
           if (first == 0) first = record.first;
           last = record.first;
         }
@@ -217,7 +217,7 @@ TEST_F(CommitLogTest, ARecordLargerThanASegmentGetsOneOfItsOwn) {
   std::vector<Sequence> found;
   ASSERT_TRUE(
       recover_log(process_.environment().files, {"log", kSecret, 0, 0}, [&](const auto& segment) {
-        for (const auto& record : segment->records) found.push_back(record.first);
+        for (const auto& record : segment.records) found.push_back(record.first);
       }));
   EXPECT_EQ(found, (std::vector<Sequence>{1, 2, 3}));
 }

@@ -70,7 +70,7 @@ class LogRecoveryTest : public ::testing::Test {
     auto found = recover_log(files_, options, [this](const auto& segment) {
       ++segments_read_;
       applied_of_newest_.clear();
-      for (const LogRecord& record : segment->records) {
+      for (const LogRecord& record : segment.records) {
         applied_.push_back(record.first);
         applied_of_newest_.push_back(record.first);
       }

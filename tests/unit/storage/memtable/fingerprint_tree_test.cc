@@ -19,16 +19,6 @@ namespace {
 class ModelledTable {
  public:
   void add(const std::string& key, Random& random) { table_->add(entry_of(note(key, random))); }
-  /// All at once, as a replay of the log does.
-  void add_sorted(std::vector<std::string> keys, Random& random) {
-    std::vector<Entry> entries;
-    for (const std::string& key : keys) entries.push_back(entry_of(note(key, random)));
-    std::stable_sort(entries.begin(), entries.end(),
-                     [](const Entry& a, const Entry& b) { return a.key < b.key; });
-    std::vector<const Entry*> sorted;
-    for (const Entry& entry : entries) sorted.push_back(&entry);
-    table_->add_sorted(sorted);
-  }
   void check_find(const std::string& key, Sequence at) const {
     const auto found = table_->find(key, at);
     const auto expected = model_.lower_bound({key, ~at});
@@ -117,11 +107,8 @@ void run_against_model(const KeyMaker& make_key, int entries) {
     table.check_find(key, kNewest);
     table.add(key, random);
     table.check_find(key, kNewest);
-    if (i % 64 == 0) {
-      std::vector<std::string> run(random.below(200));
-      for (std::string& one : run) one = make_key(random);
-      table.add_sorted(run, random);
-    }
+    if (i % 64 == 0)
+      for (uint64_t left = random.below(200); left > 0; --left) table.add(make_key(random), random);
     const std::string other = make_key(random);
     const Sequence at = random.below(table.sequence() + 1);
     table.check_find(other, at);
