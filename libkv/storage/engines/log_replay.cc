@@ -8,8 +8,8 @@
 
 namespace kv {
 
-LogReplay::LogReplay(std::shared_ptr<ArenaBlocks> blocks, size_t memtable_bytes)
-    : blocks_(std::move(blocks)), memtable_bytes_(memtable_bytes) {
+LogReplay::LogReplay(std::shared_ptr<MemoryBudget> budget, size_t memtable_bytes)
+    : budget_(std::move(budget)), memtable_bytes_(memtable_bytes) {
   begin_memtable();
 }
 
@@ -36,7 +36,7 @@ std::vector<std::shared_ptr<Memtable>> LogReplay::finish() {
 }
 
 void LogReplay::begin_memtable() {
-  memtables_.push_back(std::make_shared<Memtable>(blocks_));
+  memtables_.push_back(std::make_shared<Memtable>(budget_, memtable_bytes_));
 }
 
 }  // namespace kv

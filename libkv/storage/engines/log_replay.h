@@ -12,7 +12,7 @@ namespace kv {
 class LogReplay {
  public:
   /// A new memtable begins whenever the current one has `memtable_bytes`.
-  LogReplay(std::shared_ptr<ArenaBlocks> blocks, size_t memtable_bytes);
+  LogReplay(std::shared_ptr<MemoryBudget> budget, size_t memtable_bytes);
 
   /// Copies the segment's records. REQUIRES: segments come in the log's order, and hold what
   /// log_chain.h lets through.
@@ -23,7 +23,7 @@ class LogReplay {
  private:
   void begin_memtable();
 
-  const std::shared_ptr<ArenaBlocks> blocks_;
+  const std::shared_ptr<MemoryBudget> budget_;
   const size_t memtable_bytes_;
   std::vector<std::shared_ptr<Memtable>> memtables_;  // Oldest first.
 };

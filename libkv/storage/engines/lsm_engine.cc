@@ -65,7 +65,6 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
       remover_(environment.clock, tasks_, cache_, std::move(parts.obsolete)),
       table_directory_(std::move(parts.table_directory)),
       view_(std::move(parts.view)),
-      blocks_(std::move(parts.blocks)),
       log_(environment, std::move(parts.log)),
       report_(std::move(parts.report)),
       log_bytes_soft_(log_forming_bytes_max(options_) / limits::log_forming_soft_share),
@@ -76,7 +75,7 @@ LsmEngine::LsmEngine(Environment& environment, Parts parts)
                  {.debt = [this] { return pace_.compaction_debt(); },
                   .user_bytes = [this] { return counted_.bytes_written_user; },
                   .over = [this](auto ended) { compaction_over(std::move(ended)); }}),
-      tidier_(environment.clock, options_, view_, log_, compactor_, *blocks_,
+      tidier_(environment.clock, options_, view_, log_, compactor_,
               {.is_flushing = [this] { return flush_running_; },
                .is_resting = [this] { return resting_.has_value(); },
                .is_flush_due = [this] { return is_flush_due(); },
@@ -219,7 +218,7 @@ void LsmEngine::rotate_memtable() {
     view_->active->set_flush_rows(flush_hooks_.rows(view_->active->last_sequence()));
   auto next = std::make_shared<ReadView>(*view_);
   next->waiting.insert(next->waiting.begin(), next->active);
-  next->active = std::make_shared<Memtable>(blocks_);
+  next->active = std::make_shared<Memtable>(cache_->budget(), options_.memtable_bytes);
   flushes_active_soon_ = false;
   if (!KV_PLANTED(record_across_flush)) log_.end_record();
   if (KV_PLANTED(release_log_early)) log_.release(log_.last_sequence());
@@ -447,19 +446,7 @@ void LsmEngine::install_compacted(std::shared_ptr<ReadView> next,
   view_ = std::move(next);
 }
 
-// The engine on disk: the memory that it takes ahead, and what it gives back.
-
-/// Memory for what is written next is cleared beside the loop. Not behind a flush, which may take
-/// as long as all of it lasts.
-void LsmEngine::ready_block() {
-  readying_block_ = true;
-  tasks_.run(
-      Lane::read, [blocks = blocks_] { blocks->make_ready(); },
-      [this] {
-        readying_block_ = false;
-        if (blocks_->wants_ready() && !closed_) ready_block();
-      });
-}
+// Giving memory back.
 
 void LsmEngine::withhold_memory(uint64_t bytes) {
   cache_->budget()->withhold(bytes);

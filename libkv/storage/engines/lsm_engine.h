@@ -46,7 +46,6 @@ class LsmEngine final : public Engine {
     EngineOptions options;
     Manifest manifest;
     std::shared_ptr<TableCache> cache;
-    std::shared_ptr<ArenaBlocks> blocks;
     std::shared_ptr<ObsoleteTables> obsolete;
     std::shared_ptr<TableDirectory> table_directory;
     std::shared_ptr<const ReadView> view;
@@ -138,7 +137,6 @@ class LsmEngine final : public Engine {
   void note_flushed();
 
   // Memory that is taken ahead, or given back.
-  void ready_block();
 
   // Drops of ranges.
   void install_flushed(std::shared_ptr<ReadView> next, const std::vector<RangeDrop>& drops);
@@ -166,7 +164,6 @@ class LsmEngine final : public Engine {
   TableRemover remover_;
   std::shared_ptr<TableDirectory> table_directory_;
   std::shared_ptr<const ReadView> view_;
-  const std::shared_ptr<ArenaBlocks> blocks_;
   CommitLog log_;
   const std::shared_ptr<std::atomic<Sequence>> durable_ =
       std::make_shared<std::atomic<Sequence>>(0);  // Of the log; for any thread.
@@ -185,7 +182,6 @@ class LsmEngine final : public Engine {
   /// The log is damaged, and a flush would let go of what tells of it: none before this, unless
   /// what the caller makes of it is synced, or somebody waits for a flush.
   std::optional<Instant> flush_at_;
-  bool readying_block_ = false;
   bool trimming_ = false;
   std::optional<Error> resting_;  // Why jobs rest: no room, or somebody reads the manifest.
   Instant resting_since_{};

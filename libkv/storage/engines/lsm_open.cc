@@ -9,7 +9,6 @@
 #include "libkv/storage/engines/lsm_engine.h"
 #include "libkv/storage/file_names.h"
 #include "libkv/storage/log/log_recovery.h"
-#include "libkv/storage/memory/huge_page.h"
 
 namespace kv {
 
@@ -24,7 +23,6 @@ class LsmOpener {
                .options = with_memory_shares(options),
                .manifest = Manifest(meta),
                .cache = nullptr,
-               .blocks = nullptr,
                .obsolete = std::make_shared<ObsoleteTables>(),
                .table_directory = nullptr,
                .view = nullptr,
@@ -32,8 +30,6 @@ class LsmOpener {
                .report = {}} {
     const auto budget = std::make_shared<MemoryBudget>(parts_.options.memory_bytes,
                                                        parts_.options.block_cache_bytes);
-    parts_.blocks =
-        std::make_shared<ArenaBlocks>(parts_.options.memtable_bytes / kHugePageBytes, budget);
     parts_.cache = std::make_shared<TableCache>(
         environment.files, directory, budget,
         TableCache::Options{options.open_tables_max, options.direct_reads});
@@ -105,7 +101,7 @@ class LsmOpener {
   static KeyRange range_of(const TableInfo& info) { return {info.first_key, info.last_key + '\0'}; }
 
   Status replay_log() {
-    LogReplay replay(parts_.blocks, parts_.options.memtable_bytes);
+    LogReplay replay(parts_.cache->budget(), parts_.options.memtable_bytes);
     KV_ASSIGN(LogRecovery log,
               recover_log(environment_.files, log_to_recover(parts_.directory, state_),
                           [&replay](const RecoveredSegment& segment) { replay.take(segment); }));

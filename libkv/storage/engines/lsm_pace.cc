@@ -36,7 +36,7 @@ bool LsmEngine::may_rotate() const {
   if (waiting == 0) return true;
   if (waiting >= limits::memtables_waiting_max) return false;
   const MemoryBudget& budget = *cache_->budget();
-  const uint64_t used = budget.used(MemoryHolder::memtables) - blocks_->kept_bytes();
+  const uint64_t used = budget.used(MemoryHolder::memtables);
   return used + options_.memtable_bytes <= budget.memtables_max() ||
          KV_PLANTED(memtables_beyond_budget);
 }
@@ -147,7 +147,6 @@ void LsmEngine::pace(uint64_t bytes) {
   active_bytes_ += bytes;
   if (log_.forming_bytes() > log_bytes_soft_ || pace_.is_slowing()) note_debt();
   if (pace_.is_slowing()) pace_.note_written(bytes, environment_.clock.now());
-  if (blocks_->wants_ready() && !readying_block_) ready_block();
 }
 
 void LsmEngine::note_debt() {

@@ -22,7 +22,6 @@ void Tidier::tidy_beside_trickle(Instant now) {
     return;
   if (log_.segment_count() > 1) return engine_.flush();
   log_.remove_spares(1);  // The log would create the last one again at once.
-  blocks_.clear();
   log_.free_buffers();
 }
 
@@ -64,7 +63,6 @@ bool Tidier::tidy_one_thing() {
   }
   if (log_.remove_spares(limits::log_spare_segments_idle)) return true;
   if (compactor_.is_paused() || compactor_.start_idle(view_->version, gain_wanted())) return true;
-  blocks_.clear();
   log_.free_buffers();
   return false;
 }

@@ -6,7 +6,7 @@
 //     level 0    is merged down, if that does not rewrite much for little
 //     removals   sink to where they can be dropped, where a table has many of them
 //     versions   that are much shorter than those below sink to them, as deleted records are
-//     memory     that waits for the next memtable, or for log records, goes back to the system
+//     memory     that is kept for log records goes back to the system
 //
 // One step at a time, and none while other work runs. A write ends it, unless the disk is full:
 // then it goes on beside them, and less is worth a merge. It starts sooner when merges fit again
@@ -40,13 +40,12 @@ class Tidier {
 
   /// All that is passed by reference must outlive it. `view` always points to the newest view.
   Tidier(Clock& clock, const EngineOptions& options, const std::shared_ptr<const ReadView>& view,
-         CommitLog& log, Compactor& compactor, ArenaBlocks& blocks, EngineHooks engine)
+         CommitLog& log, Compactor& compactor, EngineHooks engine)
       : clock_(clock),
         options_(options),
         view_(view),
         log_(log),
         compactor_(compactor),
-        blocks_(blocks),
         engine_(std::move(engine)) {}
 
   void start();
@@ -69,7 +68,6 @@ class Tidier {
   const std::shared_ptr<const ReadView>& view_;
   CommitLog& log_;
   Compactor& compactor_;
-  ArenaBlocks& blocks_;
   const EngineHooks engine_;
   bool wants_room_ = false;         // Values are refused until there is more.
   Sequence tidied_at_ = 0;          // What had been written when last looked.

@@ -18,9 +18,9 @@ namespace kv {
 
 class Memtable : public std::enable_shared_from_this<Memtable> {
  public:
-  /// Its memory comes from `blocks`, if not null, and goes back there.
-  explicit Memtable(std::shared_ptr<ArenaBlocks> blocks = nullptr)
-      : arena_(std::move(blocks)), entries_(arena_) {}
+  /// The arguments are those of its Arena.
+  explicit Memtable(std::shared_ptr<MemoryBudget> budget = nullptr, size_t expected_bytes = 0)
+      : arena_(std::move(budget), expected_bytes), entries_(arena_) {}
 
   /// REQUIRES: one writer at a time; sequences only rise.
   void add(const Entry& entry);

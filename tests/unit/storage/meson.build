@@ -31,7 +31,6 @@ unit_tests += {'storage': files(
   'log/log_segment_test.cc',
   'log/log_tail_test.cc',
   'log_cut_test.cc',
-  'memory/arena_blocks_test.cc',
   'memory/block_pool_test.cc',
   'memory/thread_buffers_test.cc',
   'range_drops_test.cc',

@@ -22,6 +22,19 @@ TEST(ArenaTest, PiecesAreAlignedAndCounted) {
   EXPECT_GT(arena.used_bytes(), 40000u);
 }
 
+TEST(ArenaTest, ChargesItsBlocksToTheBudgetUntilItEnds) {
+  const auto budget = std::make_shared<MemoryBudget>(64U << 20, 0);
+  for (const size_t expected_bytes : {1U << 20, 16U << 20}) {
+    {
+      Arena arena(budget, expected_bytes);
+      arena.allocate(100);
+      EXPECT_EQ(budget->used(MemoryHolder::memtables),
+                expected_bytes < (2U << 20) ? 64U << 10 : 2U << 20);
+    }
+    EXPECT_EQ(budget->used(MemoryHolder::memtables), 0U);
+  }
+}
+
 TEST(ArenaTest, PiecesOverlapInNoBlockOfAnySize) {
   Arena arena;
   std::vector<char*> pieces;
