@@ -9,14 +9,13 @@
 
 #include "libkv/base/bytes.h"
 #include "libkv/storage/memory/block_pool.h"
-#include "libkv/storage/memory/thread_buffers.h"
 
 namespace kv {
 
 /// Whose memory a block has.
 enum class BlockHome : uint8_t {
-  pool,    ///< block_pool.h: for what stays, and is read at random.
-  thread,  ///< thread_buffers.h: for what one thread reads once.
+  pool,  ///< block_pool.h: for what stays, and is read at random.
+  heap,  ///< For blocks that are read once, and must not count as growth of the cache.
 };
 
 class BlockBytes {
@@ -33,8 +32,8 @@ class BlockBytes {
     bytes.home_ = home;
     bytes.size_ = bytes.taken_ = size;
     if (size == 0) return bytes;
-    bytes.data_ = home == BlockHome::pool ? static_cast<char*>(BlockPool::instance().allocate(size))
-                                          : ThreadBuffers::take(size);
+    bytes.data_ = static_cast<char*>(home == BlockHome::pool ? BlockPool::instance().allocate(size)
+                                                             : ::operator new(size));
     return bytes;
   }
   BlockBytes(BlockBytes&& other) noexcept { swap(other); }
@@ -44,8 +43,7 @@ class BlockBytes {
   }
   ~BlockBytes() {
     if (taken_ == 0) return;
-    home_ == BlockHome::pool ? BlockPool::instance().free(data_, taken_)
-                             : ThreadBuffers::give_back(data_, taken_);
+    home_ == BlockHome::pool ? BlockPool::instance().free(data_, taken_) : ::operator delete(data_);
   }
   /// Without what is behind `size` bytes, which stays in memory. REQUIRES: it has as many.
   void cut(size_t size) { size_ = size; }

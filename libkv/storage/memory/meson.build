@@ -2,5 +2,4 @@ room_sources += files(
   'arena.cc',
   'block_pool.cc',
   'memory_budget.cc',
-  'thread_buffers.cc',
 )

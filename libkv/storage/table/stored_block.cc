@@ -130,8 +130,9 @@ Result<BlockBytes> read_stored_block(File& file, const std::string& path, BlockH
   if (handle.payload_bytes > kBlockBytesMax)
     return fail(located(path, handle, {ErrorKind::corrupt, "the block's length is absurd"}));
   const size_t wanted = stored_bytes(handle);
-  const bool is_large = wanted > ThreadBuffers::kBufferBytes;
-  BlockBytes stored = BlockBytes::of_size(wanted, is_large ? home : BlockHome::thread);
+  constexpr size_t kCopiedBytesMax = 8U << 10;
+  const bool is_large = wanted > kCopiedBytesMax;
+  BlockBytes stored = BlockBytes::of_size(wanted, is_large ? home : BlockHome::heap);
   const auto read = file.read_at(handle.offset, {stored.data(), wanted});
   if (!read) return fail(unreadable(path, handle.offset, read.error()));
   if (*read != wanted)

@@ -40,7 +40,7 @@ Result<std::shared_ptr<const Block>> TableBlocks::read_from_file(BlockHandle han
     const bool is_read_once = mode == ReadMode::bypass_cache;
     KV_ASSIGN(BlockBytes bytes,
               read_stored_block(*origin_.file, origin_.path, handle, origin_.salt,
-                                is_read_once ? BlockHome::thread : BlockHome::pool));
+                                is_read_once ? BlockHome::heap : BlockHome::pool));
     block = std::make_shared<const Block>(std::move(bytes));
     if (!is_read_once) count_read(stored_bytes(handle));
   } else if (stored_bytes(handle) <= thresholds.table_loop_read_bytes) {

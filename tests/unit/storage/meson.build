@@ -32,7 +32,6 @@ unit_tests += {'storage': files(
   'log/log_tail_test.cc',
   'log_cut_test.cc',
   'memory/block_pool_test.cc',
-  'memory/thread_buffers_test.cc',
   'range_drops_test.cc',
   'table/block_test.cc',
   'table/compression_test.cc',
