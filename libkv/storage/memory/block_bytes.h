@@ -53,8 +53,6 @@ class BlockBytes {
   size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   BytesView view() const { return {data_, size_}; }
-  /// Prefetches what their end will look at. REQUIRES: the pool's.
-  void prefetch_end() const { BlockPool::prefetch_for_free(data_, taken_); }
   /// What they take in memory, of the pool's.
   size_t memory_bytes() const { return taken_ == 0 ? 0 : BlockPool::piece_bytes(taken_); }
 

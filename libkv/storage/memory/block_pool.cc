@@ -166,12 +166,6 @@ void BlockPool::free(void* memory, size_t bytes) {
   free_region(empty);
 }
 
-void BlockPool::prefetch_for_free(const void* memory, size_t bytes) {
-  if (!is_pooled(bytes)) return;
-  __builtin_prefetch(memory, 1);
-  __builtin_prefetch(header_of<const char>(memory, kSlabBytes) + sizeof(Region), 1);
-}
-
 BlockPool::Region* BlockPool::put_back(void* piece) {
   auto* const slab = reinterpret_cast<Slab*>(header_of<char>(piece, kSlabBytes) + sizeof(Region));
   if (!slab->has_room()) link(with_room_[slab->size_class], slab);

@@ -25,9 +25,6 @@ class Block {
   std::optional<Entry> find(BytesView key, uint64_t key_hash, Sequence sequence,
                             bool* corrupt) const;
 
-  /// Prefetches what the destructor will look at.
-  void prefetch_end() const { bytes_.prefetch_end(); }
-
  private:
   friend class BlockIterator;
   struct Parsed;

@@ -44,7 +44,7 @@ void BlockCache::limit_growth(uint64_t bytes) {
   large_bytes_ = 0;
 }
 
-void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source source) {
+void BlockCache::insert(Key key, std::shared_ptr<const Block> block) {
   const size_t bytes = block->memory_bytes();
   if (bytes + kBytesBeside > shard_capacity_.load() ||
       BlockPool::instance().reserved_bytes() + large_bytes_.load() >= pool_bytes_max_.load()) {
@@ -53,7 +53,7 @@ void BlockCache::insert(Key key, std::shared_ptr<const Block> block, Source sour
   }
   const uint64_t hash = hash_of(key);
   Shard& shard = shards_[(hash >> 59) % kShards];
-  if (shard.insert(key, hash, std::move(block), source, shard_capacity_) &&
+  if (shard.insert(key, hash, std::move(block), shard_capacity_) &&
       bytes >= thresholds.cache_large_block_bytes)
     large_bytes_ += bytes;
 }
@@ -107,18 +107,13 @@ std::shared_ptr<const Block> BlockCache::Shard::find(Key key, uint64_t hash) {
 }
 
 bool BlockCache::Shard::insert(Key key, uint64_t hash, std::shared_ptr<const Block> block,
-                               Source source, const std::atomic<uint64_t>& capacity) {
+                               const std::atomic<uint64_t>& capacity) {
   const std::lock_guard lock(mutex_);
   if ((used_ + 1) * 3 > slots_.size() * 2) grow();
   Slot* slot = slot_of(key, hash);
   if (slot->block != nullptr) return false;
   const auto bytes = static_cast<uint32_t>(block->memory_bytes() + kBytesBeside);
   const bool came_back = gone_.recall(hash) || KV_PLANTED(scans_push_out);
-  const bool needs_room = newcomer_bytes_ + main_bytes_ + bytes > capacity.load();
-  if (source == Source::page_cache && needs_room && !came_back) {
-    gone_.remember(hash, used_ + 1);
-    return false;
-  }
   *slot = {key, std::move(block), bytes, 0};
   ++used_;
   (came_back ? main_ : newcomers_).push_back(key);
@@ -138,23 +133,9 @@ void BlockCache::Shard::grow() {
 
 void BlockCache::Shard::make_room(uint64_t capacity) {
   while (newcomer_bytes_ + main_bytes_ > capacity) {
-    newcomers_are_next(capacity) ? pass_newcomer() : pass_main();
-    prefetch_victims(capacity);
+    const bool newcomers_are_next = newcomer_bytes_ > capacity / 10 || main_.empty();
+    newcomers_are_next ? pass_newcomer() : pass_main();
   }
-}
-
-bool BlockCache::Shard::newcomers_are_next(uint64_t capacity) const {
-  return newcomer_bytes_ > capacity / 10 || main_.empty();
-}
-
-// A block that nobody asked for lies in no cache of the processor's. The next to go are known: the
-// first one's memory is prefetched, the second one's block, the third one's slot.
-void BlockCache::Shard::prefetch_victims(uint64_t capacity) {
-  const std::deque<Key>& queue = newcomers_are_next(capacity) ? newcomers_ : main_;
-  if (queue.size() < 3) return;
-  slot_of(queue[0], hash_of(queue[0]))->block->prefetch_end();
-  __builtin_prefetch(slot_of(queue[1], hash_of(queue[1]))->block.get());
-  __builtin_prefetch(&slots_[hash_of(queue[2]) & (slots_.size() - 1)]);
 }
 
 void BlockCache::Shard::pass_newcomer() {

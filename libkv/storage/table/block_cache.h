@@ -7,10 +7,6 @@
 // So a scan, which asks for each block once, pushes out no block that is really in use; and a hit
 // only counts: it moves nothing. A shard finds its blocks in one flat table.
 //
-// A block that the system's page cache had costs little to read again, and pushing another one out
-// for it costs about as much: where there is no room it leaves only its name at first, and comes to
-// main when it is read again while that is known.
-//
 // A block that is too large to keep is lent for as long as somebody reads in it: the walks of one
 // scan begin side by side, often all in the same block.
 //
@@ -52,9 +48,7 @@ class BlockCache {
   void limit_growth(uint64_t bytes);
 
   std::shared_ptr<const Block> find(Key key);
-  /// Whether somebody waited for the block, maybe for the disk; or the system had it at once.
-  enum class Source { disk, page_cache };
-  void insert(Key key, std::shared_ptr<const Block> block, Source source);
+  void insert(Key key, std::shared_ptr<const Block> block);
   uint64_t memory_bytes() const;
 
  private:
@@ -62,7 +56,7 @@ class BlockCache {
    public:
     std::shared_ptr<const Block> find(Key key, uint64_t hash);
     /// Returns true if the block was admitted.
-    bool insert(Key key, uint64_t hash, std::shared_ptr<const Block> block, Source source,
+    bool insert(Key key, uint64_t hash, std::shared_ptr<const Block> block,
                 const std::atomic<uint64_t>& capacity);
     void resize(uint64_t capacity);
     uint64_t memory_bytes() const;
@@ -77,8 +71,6 @@ class BlockCache {
     Slot* slot_of(Key key, uint64_t hash);
     void grow();
     void make_room(uint64_t capacity);
-    bool newcomers_are_next(uint64_t capacity) const;
-    void prefetch_victims(uint64_t capacity);
     void pass_newcomer();
     void pass_main();
     void remove(Slot* slot);

@@ -1,9 +1,6 @@
-// The names of blocks that left the cache before anybody asked for them again, or were not worth a
-// place in it yet: of the last so many, so that one that comes back after all is known. One flat
-// table: a name takes the place of another that falls there, which is then forgotten early; and by
-// chance, once in four thousand million, a name is taken for another's. Either costs a block its
-// rank in the cache, or another reading before it is there, and nothing else. (The ghost queue of
-// S3-FIFO, see block_cache.h, there too kept as a table.) One thread's.
+// The hashes of the latest blocks that left the cache without a second use: the ghost queue of
+// S3-FIFO (block_cache.h). It is one flat table, so a hash may be forgotten early, or rarely be
+// taken for another. Either changes only a block's rank in the cache. Not thread-safe.
 #pragma once
 
 #include <bit>

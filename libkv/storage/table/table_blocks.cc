@@ -27,9 +27,7 @@ Result<TableBlocks::DataRead> TableBlocks::read_data(BlockHandle handle, ReadMod
   }
   KV_ASSIGN(auto block, read_from_file(handle, mode));
   if (block == nullptr) return DataRead{};
-  if (mode != ReadMode::bypass_cache)
-    keep(handle, block,
-         mode == ReadMode::cached_only ? BlockCache::Source::page_cache : BlockCache::Source::disk);
+  if (mode != ReadMode::bypass_cache) keep(handle, block);
   return DataRead{std::move(block), mode != ReadMode::cached_only};
 }
 
@@ -50,10 +48,9 @@ Result<std::shared_ptr<const Block>> TableBlocks::read_from_file(BlockHandle han
   return block;
 }
 
-void TableBlocks::keep(BlockHandle handle, const std::shared_ptr<const Block>& block,
-                       BlockCache::Source source) const {
+void TableBlocks::keep(BlockHandle handle, const std::shared_ptr<const Block>& block) const {
   counters_.cache_misses.fetch_add(1, std::memory_order_relaxed);
-  cache_.insert(cache_key(handle), block, source);
+  cache_.insert(cache_key(handle), block);
 }
 
 std::shared_ptr<FileRead> TableBlocks::read_of(BlockHandle handle) const {
@@ -81,7 +78,7 @@ Result<std::shared_ptr<const Block>> TableBlocks::take_read(BlockHandle handle,
   KV_ASSIGN(auto bytes, take_meta_block(handle, read));
   if (!bytes) return nullptr;
   auto opened = std::make_shared<const Block>(std::move(*bytes));
-  keep(handle, opened, BlockCache::Source::disk);
+  keep(handle, opened);
   return opened;
 }
 

@@ -88,8 +88,7 @@ class TableBlocks {
  private:
   Result<std::shared_ptr<const Block>> read_from_file(BlockHandle handle, ReadMode mode) const;
   void count_read(uint64_t bytes) const;
-  void keep(BlockHandle handle, const std::shared_ptr<const Block>& block,
-            BlockCache::Source source) const;
+  void keep(BlockHandle handle, const std::shared_ptr<const Block>& block) const;
 
   const Origin origin_;
   BlockCache& cache_;

@@ -11,9 +11,9 @@ namespace {
 TEST(BlockCacheTest, AScanDoesNotPushOutWhatIsUsed) {
   BlockCache cache(16 << 16);  // 64 KiB a shard.
   const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
-  for (uint64_t i = 0; i < 40; ++i) cache.insert({1, i * 4000}, block, BlockCache::Source::disk);
+  for (uint64_t i = 0; i < 40; ++i) cache.insert({1, i * 4000}, block);
   for (uint64_t i = 0; i < 40; ++i) EXPECT_NE(cache.find({1, i * 4000}), nullptr);
-  for (uint64_t i = 0; i < 5000; ++i) cache.insert({2, i * 4000}, block, BlockCache::Source::disk);
+  for (uint64_t i = 0; i < 5000; ++i) cache.insert({2, i * 4000}, block);
   int left = 0;
   for (uint64_t i = 0; i < 40; ++i) left += cache.find({1, i * 4000}) != nullptr;
   EXPECT_EQ(left, 40);
@@ -25,7 +25,7 @@ TEST(BlockCacheTest, AScanDoesNotPushOutWhatIsUsed) {
 TEST(BlockCacheTest, ABlockThatIsTooLargeIsLentWhileItIsRead) {
   BlockCache cache(16 << 16);
   auto block = std::make_shared<const Block>(std::string(1 << 20, 'b'));
-  cache.insert({1, 5}, block, BlockCache::Source::disk);
+  cache.insert({1, 5}, block);
   EXPECT_EQ(cache.find({1, 5}), block);
   EXPECT_EQ(cache.find({1, 6}), nullptr);
   EXPECT_EQ(cache.memory_bytes(), 0u);
@@ -38,7 +38,7 @@ TEST(BlockCacheTest, AdmitsNothingWhileItMayNotGrow) {
   const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
   for (const uint64_t bytes : {0u, 1u << 20}) {
     cache.limit_growth(bytes);
-    cache.insert({1, 0}, block, BlockCache::Source::disk);
+    cache.insert({1, 0}, block);
     EXPECT_EQ(cache.find({1, 0}) != nullptr, bytes > 0);
   }
 }
@@ -49,8 +49,7 @@ TEST(BlockCacheTest, LargeBlocksCountTowardsItsGrowth) {
   const auto block = std::make_shared<const Block>(std::string(kMiB, 'b'));
   for (const uint64_t table : {1U, 2U}) {
     cache.limit_growth(4 * kMiB);
-    for (uint64_t i = 0; i < 20; ++i)
-      cache.insert({table, i * kMiB}, block, BlockCache::Source::disk);
+    for (uint64_t i = 0; i < 20; ++i) cache.insert({table, i * kMiB}, block);
     EXPECT_EQ(cache.memory_bytes() / kMiB, 4 * table);
   }
 }
@@ -59,8 +58,7 @@ TEST(BlockCacheTest, GivesWayAndGrowsAgain) {
   BlockCache cache(16 << 16);
   const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
   const auto fill = [&](uint64_t table) {
-    for (uint64_t i = 0; i < 500; ++i)
-      cache.insert({table, i * 4000}, block, BlockCache::Source::disk);
+    for (uint64_t i = 0; i < 500; ++i) cache.insert({table, i * 4000}, block);
     return cache.memory_bytes();
   };
   const uint64_t before = fill(1);
@@ -75,30 +73,6 @@ TEST(BlockCacheTest, GivesWayAndGrowsAgain) {
   EXPECT_GT(fill(4), uint64_t{12} << 16);
 }
 
-// What the system's page cache holds is not worth another block's place, until it is asked for
-// again.
-TEST(BlockCacheTest, FullTakesOfThePageCacheWhatComesBack) {
-  BlockCache cache(16 << 16);
-  const auto block = std::make_shared<const Block>(std::string(4000, 'b'));
-  const auto insert = [&](uint64_t i, BlockCache::Source source) {
-    cache.insert({1, i * 4000}, block, source);
-    return cache.find({1, i * 4000}) != nullptr;
-  };
-  EXPECT_TRUE(insert(0, BlockCache::Source::page_cache)) << "there is room";
-  for (uint64_t i = 1; i < 500; ++i) insert(i, BlockCache::Source::disk);
-  const uint64_t full = cache.memory_bytes();
-  EXPECT_FALSE(insert(1000, BlockCache::Source::page_cache));
-  EXPECT_TRUE(insert(1000, BlockCache::Source::page_cache));
-  for (uint64_t i = 1; i < 500; ++i) cache.insert({2, i * 4000}, block, BlockCache::Source::disk);
-  EXPECT_NE(cache.find({1, 1000 * 4000}), nullptr) << "what came back is in main";
-  EXPECT_TRUE(insert(1001, BlockCache::Source::disk));
-  for (uint64_t i = 2000; i < 5000; ++i) insert(i, BlockCache::Source::page_cache);
-  EXPECT_FALSE(insert(2000, BlockCache::Source::page_cache)) << "long forgotten";
-  EXPECT_LE(cache.memory_bytes(), full + 5000);
-  cache.resize(16 << 18);
-  EXPECT_TRUE(insert(6000, BlockCache::Source::page_cache)) << "there is room again";
-}
-
 // Against a map, while blocks come and go: what is found is what was put there.
 TEST(BlockCacheTest, FindsTheRightBlockOrNone) {
   BlockCache cache(16 << 16);
@@ -111,8 +85,7 @@ TEST(BlockCacheTest, FindsTheRightBlockOrNone) {
       ++found;
       ASSERT_EQ(block->bytes().substr(0, content.size()), content);
     } else {
-      cache.insert(key, std::make_shared<const Block>(content + std::string(4000, 'b')),
-                   BlockCache::Source::disk);
+      cache.insert(key, std::make_shared<const Block>(content + std::string(4000, 'b')));
     }
     ASSERT_LE(cache.memory_bytes(), uint64_t{16} << 16);
   }

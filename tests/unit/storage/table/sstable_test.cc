@@ -93,8 +93,7 @@ TEST_F(SstableTest, AFullCacheKeepsWhatTheSystemHasWhenItComesBack) {
     cache_.resize(0);
     cache_.resize(16 << 10);
     for (uint64_t i = 0; i < 500; ++i)
-      cache_.insert({99, i * 4000}, std::make_shared<const Block>(std::string(400, 'b')),
-                    BlockCache::Source::disk);
+      cache_.insert({99, i * 4000}, std::make_shared<const Block>(std::string(400, 'b')));
   };
   const auto is_kept = [&] {
     const auto last = *reader->load(reader->sections() - 1);
