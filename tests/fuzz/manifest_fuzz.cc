@@ -46,7 +46,12 @@ bool are_equal(const kv::ManifestState& a, const kv::ManifestState& b) {
 void check_made_again(const kv::ManifestState& state) {
   kv::MemoryMeta rows;
   const auto meta = kv::open_memory_meta(&rows);
-  KV_ASSERT(kv::Manifest(*meta).create(state, {}));
+  kv::Manifest manifest(*meta);
+  kv::ManifestChange all;
+  all.flushed = state.flushed;
+  all.added = state.tables;
+  all.drops_added = state.drops;
+  KV_ASSERT(manifest.open(state.log_secret) && manifest.commit(all));
   const auto again = kv::Manifest(*meta).open(1);
   KV_ASSERT(again && !again->created && are_equal(*again, state));
 }

@@ -54,19 +54,6 @@ Result<ManifestState> Manifest::open(uint64_t new_secret) {
   return state;
 }
 
-Status Manifest::create(const ManifestState& state, MetaTransaction rows) {
-  KV_ASSIGN(const auto version, read_decimal(meta_, kEngineTable, "format"));
-  if (version) return fail(ErrorKind::invalid, "manifest: there is one already");
-  rows.put(kEngineTable, "format", std::to_string(kManifestVersion));
-  rows.put(kEngineTable, "log_secret", std::to_string(state.log_secret));
-  ManifestChange all;
-  all.flushed = state.flushed;
-  all.added = state.tables;
-  all.drops_added = state.drops;
-  add_to(rows, all);
-  return meta_.commit(rows);
-}
-
 Result<ManifestSurvey> Manifest::survey(const std::function<void(const Error&)>& corrupt) {
   ManifestSurvey found;
   KV_ASSIGN(const auto rows, meta_.rows(kTablesTable));

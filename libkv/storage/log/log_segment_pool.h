@@ -56,7 +56,6 @@ class LogSegmentPool {
 
   /// What fresh files were written through with.
   uint64_t filled_bytes() const { return filled_bytes_.load(std::memory_order_relaxed); }
-  uint64_t segment_bytes() const { return segment_bytes_; }
   const std::string& directory() const { return directory_; }
   FileSystem& files() const { return files_; }
 

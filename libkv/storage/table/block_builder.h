@@ -45,7 +45,6 @@ class BlockBuilder {
     return bytes_.size() + 4 * restarts_.size() + 4 + hashes_.size() * 4 / 3;
   }
   bool empty() const { return bytes_.empty(); }
-  BytesView last_key() const { return last_key_; }
 
  private:
   struct HashedKey {
