@@ -33,8 +33,6 @@ constexpr size_t transaction_bytes_for(size_t value_bytes_max) {
 }
 /// kv-repair settles an intent that is this old.
 inline constexpr Duration abandoned_intent_age = 2s;
-/// A backup delays new transactions for at most this long at a time.
-inline constexpr Duration transaction_pause_max = 500ms;
 
 // The cluster.
 inline constexpr size_t copies_max = 7;
@@ -49,7 +47,6 @@ inline constexpr size_t scan_page_records_default = 1'000;
 /// Each page seeks in every partition and table, so long scans ask for large pages.
 inline constexpr size_t scan_page_records_max = 4'000;
 inline constexpr size_t scan_page_bytes_max = 1u << 20;
-inline constexpr size_t refused_puts_max = 65'536;  ///< The puts whose earlier tries are refused.
 
 // Repairs and purges.
 inline constexpr size_t repair_keys_per_page = 1'000;
@@ -62,10 +59,8 @@ inline constexpr size_t watched_keys_max = 1'000;  ///< For a watcher that names
 inline constexpr Duration watch_wait_max = 10s;
 
 // Disks and memory.
-inline constexpr size_t ring_reads_max = 256;             ///< At a time; threads take the others.
 inline constexpr size_t ring_read_bytes_max = 65u << 10;  ///< Threads take larger reads.
 inline constexpr uint64_t node_memory_bytes_min = 64u << 20;
-inline constexpr uint64_t node_memory_bytes_max = uint64_t{1} << 50;  ///< No machine has more.
 /// Tables and partitions that could not be read are retried at this interval.
 inline constexpr Duration unreadable_retry_interval = 60s;
 /// A failed write of metadata is retried at this interval. Each attempt may hold the file for as

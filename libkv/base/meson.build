@@ -29,4 +29,6 @@ separate_sources += files(
   'stderr_log.cc',
   'thread_executor.cc',
 )
+# A changed threshold then recompiles nothing else.
+separate_sources += files('thresholds.cc')
 separate_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')

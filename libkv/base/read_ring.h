@@ -17,6 +17,10 @@
 
 namespace kv {
 
+namespace limits {
+inline constexpr size_t ring_reads_max = 256;  ///< Threads take any further reads.
+}  // namespace limits
+
 class ReadRing {
  public:
   using Completions = std::deque<std::function<void()>>;

@@ -8,9 +8,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-
-#include "libkv/base/limits.h"
 
 namespace kv {
 
@@ -18,158 +15,160 @@ struct Thresholds {
   // kv-redis.
 
   /// A smaller collection is decoded again for each batch.
-  size_t redis_decoded_bytes_min = 16U << 10;
+  size_t redis_decoded_bytes_min;
   /// Smaller writes never wait for memory. Their number bounds it.
-  size_t redis_uncounted_write_bytes = 4096;
+  size_t redis_uncounted_write_bytes;
   /// Other keys wait while a batch runs, so it ends when its replies have this size.
-  size_t redis_batch_reply_bytes = 4U << 20;
+  size_t redis_batch_reply_bytes;
   /// A connection's window is such that replies like the latest one would take about this much.
-  size_t redis_pipeline_bytes = 8U << 20;
+  size_t redis_pipeline_bytes;
   /// A connection begins no command while this much of its replies is unread.
-  size_t redis_unread_reply_bytes = 1U << 20;
+  size_t redis_unread_reply_bytes;
   /// A command or MULTI with more arguments runs alone on its connection, and its keys are started
   /// a few at a time.
-  size_t redis_bulk_arguments = 1024;
+  size_t redis_bulk_arguments;
   /// The number of such keys that are in flight.
-  size_t redis_bulk_keys_at_once = 256;
+  size_t redis_bulk_keys_at_once;
   /// A script in a cache that needs more keys deletes them in parts.
-  size_t redis_transaction_keys = limits::transaction_keys_max;
+  size_t redis_transaction_keys;
   /// The keys in one part of such a flush. They must be deleted long before another gateway takes
   /// over.
-  size_t redis_flush_part_keys = 500;
+  size_t redis_flush_part_keys;
   /// The keys that are read for a script's first SCAN.
-  size_t redis_first_listed_keys = 1000;
+  size_t redis_first_listed_keys;
   /// A sorted set is sorted anew if a command adds more members.
-  size_t redis_rank_insertions_max = 1000;
+  size_t redis_rank_insertions_max;
 
   // Watches and backups.
 
   /// The gets that a watcher has in flight.
-  size_t watch_gets_at_once = 32;
+  size_t watch_gets_at_once;
   /// A page of a watcher's first listing.
-  size_t watch_listed_keys = 1000;
+  size_t watch_listed_keys;
   /// A watcher stops polling while this many keys wait for their get.
-  size_t watch_due_keys_max = 4000;
+  size_t watch_due_keys_max;
   /// A watcher remembers what it has reported for this many keys, and then begins anew.
-  size_t watch_remembered_keys = 200'000;
+  size_t watch_remembered_keys;
   /// The changed keys in one kv-node's answer.
-  size_t changes_page_keys = 1000;
+  size_t changes_page_keys;
   /// The size of those keys.
-  size_t changes_page_bytes = 64U << 10;
+  size_t changes_page_bytes;
   /// The changed keys in a coordinator's reply. Further pages wait for the next poll.
-  size_t changes_reply_keys = 4000;
+  size_t changes_reply_keys;
   /// A backup can read this many changed keys within one pause.
-  size_t chase_few_keys = 500;
+  size_t chase_few_keys;
   /// The gets with which it does that.
-  size_t chase_gets_at_once = 128;
+  size_t chase_gets_at_once;
 
   // The choice of members.
 
   /// A client with this many requests in flight sends its writes to few coordinators.
-  size_t client_batch_requests = 8;
+  size_t client_batch_requests;
   /// With this many it uses all coordinators, because each still gets full frames.
-  size_t client_spread_requests = 128;
+  size_t client_spread_requests;
   /// A client makes at least this many requests for each report of a coordinator's load.
-  size_t requests_per_report = 16;
+  size_t requests_per_report;
   /// The members' latencies are compared only after this many answers.
-  size_t compared_answers_min = 16;
+  size_t compared_answers_min;
 
   // Frames.
 
   /// A client sends this many requests before its turn ends. Fewer are not worth a frame and a wake
   /// of their own.
-  size_t client_early_requests = 32;
+  size_t client_early_requests;
   /// A frame of this size is sent without waiting for further messages.
-  size_t frame_bytes = limits::frame_bytes_target;
+  size_t frame_bytes;
   /// A smaller frame is not compressed.
-  size_t packed_frame_bytes_min = 512;
+  size_t packed_frame_bytes_min;
 
   // kv-coordinator.
 
   /// A replica first reports the size of a larger record, and is then given the time to send it.
-  size_t large_record_bytes = 2U << 20;
+  size_t large_record_bytes;
   /// The gets or puts that share a plan (coordinator/plan/request_group.h).
-  size_t group_requests = 64;
+  size_t group_requests;
   /// A page of a scan, or of hints, ends at this size.
-  size_t scan_page_bytes = limits::scan_page_bytes_max;
+  size_t scan_page_bytes;
   /// A page also ends after this many keys, even if all were deleted.
-  size_t scan_examined_keys = 10 * limits::scan_page_records_default;
+  size_t scan_examined_keys;
   /// A coordinator remembers a cp key's value up to this size, and then skips the next prepare.
-  size_t lead_value_bytes_max = 4096;
+  size_t lead_value_bytes_max;
   /// The memory for all such keys.
-  size_t leads_bytes_max = 16U << 20;
+  size_t leads_bytes_max;
   /// The keys that a transaction locks or reads at a time.
-  size_t transaction_steps_at_once = 128;
+  size_t transaction_steps_at_once;
   /// A transaction may read this much, and at most what value_bytes_max allows. Beyond that it is
   /// refused, and kv-redis reads fewer values or splits it.
-  size_t transaction_read_bytes = SIZE_MAX;
+  size_t transaction_read_bytes;
   /// A snapshot locks its keys if they keep changing for this many passes.
-  size_t snapshot_passes = 3;
+  size_t snapshot_passes;
 
   // kv-node.
 
   /// A larger value gets a write batch of its own.
-  size_t reused_batch_bytes_max = 16U << 10;
+  size_t reused_batch_bytes_max;
   /// The delayed writes that resume in one turn of the loop.
-  size_t paced_writes_at_once = 256;
+  size_t paced_writes_at_once;
   /// The cp keys whose promises are kept exactly. As many older ones are kept, too.
-  size_t recent_promises = 20'000;
+  size_t recent_promises;
   /// The replaced puts that are recognised if they arrive again. As many older ones are kept, too.
-  size_t dropped_puts = 196'608;
+  size_t dropped_puts;
   /// The puts whose earlier attempts are refused. A search for a further one gets no sure answer.
-  size_t refused_puts = limits::refused_puts_max;
+  size_t refused_puts;
   /// Large answers and pages of scans wait while their receiver has left this much unread.
-  size_t untaken_bytes = 8U << 20;
+  size_t untaken_bytes;
   /// An answer up to this size never waits.
-  size_t small_answer_bytes = 16U << 10;
+  size_t small_answer_bytes;
   /// If more intents seem to be abandoned, kv-repair gets a random sample of this size.
-  size_t sampled_intents = limits::repair_keys_per_page;
+  size_t sampled_intents;
   /// A walk over many keys releases the reading thread after this many.
-  size_t walk_slice_keys = 1024;
+  size_t walk_slice_keys;
   /// A page of a scan ends after reading this much, even if it returns no values.
-  size_t scan_read_bytes = 16U << 20;
+  size_t scan_read_bytes;
   /// The records in one answer to kv-repair. A page of a stream has a quarter of this.
-  size_t fetch_bytes = limits::fetch_bytes_max;
+  size_t fetch_bytes;
   /// The hints that are handed off at a time.
-  size_t hint_page_keys = limits::repair_keys_per_page;
+  size_t hint_page_keys;
   /// The hints that are merged into the member's own data at a time.
-  size_t promoted_hints = 64;
+  size_t promoted_hints;
   /// The dead keys of a partition that one purge takes.
-  size_t purge_page_keys = limits::purge_keys_max;
+  size_t purge_page_keys;
   /// Scans must pass at least this many dead records of a partition to cause a purge.
-  size_t purge_passed_min = 256;
+  size_t purge_passed_min;
   /// The keys of a dropped keyspace that are removed at a time.
-  size_t removal_page_keys = 256;
+  size_t removal_page_keys;
   /// A table of a copied partition ends at this size.
-  size_t copied_table_bytes = 32U << 20;
+  size_t copied_table_bytes;
   /// A stop flushes the memtable if the Merkle trees of this many keys are not stored.
-  size_t leaves_worth_a_flush = 65'536;
+  size_t leaves_worth_a_flush;
 
   // The engine.
 
   /// Batches share a record of the log up to this size.
-  size_t log_shared_record_bytes = 4U << 10;
+  size_t log_shared_record_bytes;
   /// A larger group of log records is written through the page cache.
-  size_t log_direct_group_bytes = 256U << 10;
+  size_t log_direct_group_bytes;
   /// If a start finds more log segments, it flushes them.
-  size_t log_old_segments_max = 16;
+  size_t log_old_segments_max;
   /// A larger piece of a memtable gets a block of its own.
-  size_t arena_shared_bytes_max = 16U << 10;
+  size_t arena_shared_bytes_max;
   /// A value of this size has a block of its own, so that a walk over keys can skip it.
-  size_t table_large_value_bytes = 16U << 10;
+  size_t table_large_value_bytes;
   /// A table is written in pieces of this size.
-  size_t table_write_bytes = 256U << 10;
+  size_t table_write_bytes;
   /// A section of a table ends after this many keys.
-  size_t table_section_keys = 8192;
+  size_t table_section_keys;
   /// A larger block is always read on another thread than the loop.
-  size_t table_loop_read_bytes = limits::ring_read_bytes_max;
+  size_t table_loop_read_bytes;
   /// A smaller block is read again as quickly as it is found, and hardly grows the heap.
-  size_t cache_large_block_bytes = 64U << 10;
+  size_t cache_large_block_bytes;
   /// The compression of a table is chosen again after this many blocks.
-  size_t compression_trial_blocks = 32;
+  size_t compression_trial_blocks;
 };
 
+/// The values are in thresholds.cc, so that changing one recompiles only that file.
+extern const Thresholds kDefaultThresholds;
 /// Only tests write it, while no other thread runs, and never to a higher value.
-inline constinit Thresholds thresholds;
+extern Thresholds thresholds;
 
 }  // namespace kv

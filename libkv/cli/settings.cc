@@ -205,8 +205,8 @@ Result<uint64_t> value_bytes_max(const Settings& settings) {
 }
 
 Result<uint64_t> node_memory_bytes(const Settings& settings) {
-  return size_within(settings, "node.memory", limits::node_memory_bytes_min,
-                     limits::node_memory_bytes_max);
+  constexpr uint64_t kBytesMax = uint64_t{1} << 50;  // No machine has more.
+  return size_within(settings, "node.memory", limits::node_memory_bytes_min, kBytesMax);
 }
 
 }  // namespace kv

@@ -105,7 +105,7 @@ class SoundStore {
   }
   /// A walk can defer this value. With the threshold of production, its sweep would take too long.
   Status write_large_value() {
-    if (thresholds.table_large_value_bytes == Thresholds().table_large_value_bytes) return {};
+    if (thresholds.table_large_value_bytes == kDefaultThresholds.table_large_value_bytes) return {};
     const std::string value = filler(4 * thresholds.table_large_value_bytes + 1);
     WriteBatch batch;
     batch.put(key(kKeys), value);

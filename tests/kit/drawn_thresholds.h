@@ -100,7 +100,7 @@ static_assert(kThresholdRanges.size() * sizeof(size_t) == sizeof(Thresholds),
 inline Thresholds draw_thresholds(uint64_t seed, const char* favoured = nullptr) {
   Random random(seed ^ 0x7e5401d);
   const double share = std::array{0.0, 0.2, 0.5, 0.8}.at(random.below(4));
-  Thresholds drawn;
+  Thresholds drawn = kDefaultThresholds;
   for (const ThresholdRange& range : kThresholdRanges) {
     // Each order of magnitude is as likely as the others.
     const auto low = static_cast<double>(range.min + 1), high = static_cast<double>(range.max + 2);
@@ -129,7 +129,7 @@ class ScopedThresholds {
 inline std::string lowered_thresholds() {
   std::string text;
   for (const ThresholdRange& range : kThresholdRanges)
-    if (thresholds.*range.field != Thresholds().*range.field)
+    if (thresholds.*range.field != kDefaultThresholds.*range.field)
       text += std::string(" ") + range.name + "=" + std::to_string(thresholds.*range.field);
   return text;
 }

@@ -523,12 +523,13 @@ SimRunResult run_seed(const SimRunOptions& options) {
   // Those scenarios measure speed, which the values of production are there to provide.
   const bool draws = options.draws_thresholds && !world_for(options).tries_overload &&
                      !world_for(options).tries_impairment;
-  Thresholds values =
-      draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds) : Thresholds();
+  Thresholds values = draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds)
+                            : kDefaultThresholds;
   // Its watches have a deadline, which one get at a time cannot meet over a long link.
-  if (world_for(options).has_centres) values.watch_gets_at_once = Thresholds().watch_gets_at_once;
+  if (world_for(options).has_centres)
+    values.watch_gets_at_once = kDefaultThresholds.watch_gets_at_once;
   // A replica that forgets its puts within one pause must leave a strict retry in doubt.
-  if (world_for(options).only_pauses) values.dropped_puts = Thresholds().dropped_puts;
+  if (world_for(options).only_pauses) values.dropped_puts = kDefaultThresholds.dropped_puts;
   const ScopedThresholds drawn(values);
   return SimRun(options).run();
 }

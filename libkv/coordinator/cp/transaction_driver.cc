@@ -6,6 +6,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/coordinator/cp/transaction_pauses.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/protocol/messages/transaction_request.h"
 

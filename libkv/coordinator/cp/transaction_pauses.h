@@ -6,10 +6,15 @@
 #include <algorithm>
 #include <map>
 
-#include "libkv/base/limits.h"
+#include "libkv/base/time.h"
 #include "libkv/model/ids.h"
 
 namespace kv {
+
+namespace limits {
+/// A backup delays new transactions for at most this long at a time.
+inline constexpr Duration transaction_pause_max = 500ms;
+}  // namespace limits
 
 class TransactionPauses {
  public:

@@ -165,8 +165,8 @@ void LsmEngine::choose_block_size() {
   constexpr uint64_t kIndexEntryBytes = 48, kIndexShare = 8, kPageBytes = 4096;
   const uint64_t raw_bytes = view_->version->raw_bytes();
   const uint64_t wanted = raw_bytes / (options_.memory_bytes / kIndexShare / kIndexEntryBytes + 1);
-  table_directory_->block_bytes_min = static_cast<uint32_t>(
-      std::min<uint64_t>(wanted / kPageBytes * kPageBytes, Thresholds().table_large_value_bytes));
+  table_directory_->block_bytes_min = static_cast<uint32_t>(std::min<uint64_t>(
+      wanted / kPageBytes * kPageBytes, kDefaultThresholds.table_large_value_bytes));
 }
 
 void LsmEngine::note_version() {

@@ -10,8 +10,8 @@
 namespace kv {
 
 namespace {
-/// Most blocks end within it, so that a piece is never copied to grow.
-constexpr size_t kPieceRoomBytes = Thresholds().table_write_bytes + (64 << 10);
+/// The buffer exceeds a piece by this much, so that the last block seldom makes it grow.
+constexpr size_t kPieceMarginBytes = 64U << 10;
 
 // A section block is one read of a get that needs it, of some 16 KiB: of 256 blocks of 4 KiB, or of
 // as many keys as a filter of 10 KiB is for. Of long keys the index has more; with the last of them
@@ -27,7 +27,7 @@ SstableWriter::SstableWriter(std::unique_ptr<File> file, const TableOptions& opt
       compression_(options.compression),
       bloom_(options.bloom_bits_per_key) {
   info_.sequence_min = kSequenceMax;
-  pending_.reserve(kPieceRoomBytes);
+  pending_.reserve(thresholds.table_write_bytes + kPieceMarginBytes);
 }
 
 Status SstableWriter::add(const Entry& entry) {

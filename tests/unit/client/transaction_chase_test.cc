@@ -78,7 +78,9 @@ TEST_F(TransactionChaseTest, TransactionsThatFillEachReplyArePaused) {
   begin_scan();
   news_.watch.keys = {"a", "b"};
   pauses_needed_ = 3;
-  const ScopedThresholds lowered({.changes_reply_keys = 2});
+  Thresholds values = kDefaultThresholds;
+  values.changes_reply_keys = 2;
+  const ScopedThresholds lowered(values);
   EXPECT_EQ(finish_scan(), "whole");
 }
 
