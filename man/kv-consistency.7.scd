@@ -376,10 +376,11 @@ A member that is down may have old values or undelivered hints, so it delays som
 :  stay
 
 A member with undeliverable hints counts as in the second row, and a refilling replica as in the third. So does a replica with a
-full disk, for the records that it has missed. A member counts as down for 30 seconds after its link has stalled, or while it keeps
-losing packets, all others are well and every N is at least 3. It also does for a minute after it has left a question unanswered for 30 seconds. Unless all
-members run version 0.5.0 or later, only the first row holds. A partition has up to four fallbacks, so with N = 3 and up to seven
-members, each has a role in every partition. A tombstone takes its key and about 50 bytes.
+full disk, for the records that it has missed. A member counts as down for 30 seconds after its link has stalled, and for a minute
+after it has left a question unanswered for 30 seconds. One that keeps losing packets counts as down if all others are well, and
+every keyspace has an N of at least 3 that is not being raised. Unless all members run version 0.5.0 or later, only the first
+row holds. A partition has up to four fallbacks, so with N = 3 and up to seven members, each has a role in every partition. A
+tombstone takes its key and about 50 bytes.
 
 A key's context gains an entry with each crash or move of a member that mints for it. Within a day, a purge trims a context of
 more than 32 entries, unless the key was written in the last five seconds. Contexts that clients hold stay valid.

@@ -10,6 +10,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/model/value_strip.h"
 #include "libkv/repair/machines/pace.h"
+#include "libkv/ring/map_change.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
@@ -159,9 +160,12 @@ bool Purger::can_spare_lossy(MemberNumber member, Instant now) const {
            !obstacles_.contains({PurgeObstacle::Kind::refilling, other.number}) &&
            !has_debt(other.number, kLossyDebt / 2);
   };
+  // While a placement grows, the lossy member may have two slots of a row.
+  const auto keeps_majority = [&](const Placement& placement) {
+    return !is_used(*view_.map, placement) || (placement.n > 2 && !placement.grows);
+  };
   return view_.map && has_debt(member, kLossyDebt) &&
-         std::ranges::all_of(view_.map->placements,
-                             [](const Placement& placement) { return placement.n > 2; }) &&
+         std::ranges::all_of(view_.map->placements, keeps_majority) &&
          std::ranges::all_of(view_.map->members, is_well);
 }
 

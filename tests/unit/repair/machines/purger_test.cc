@@ -199,19 +199,47 @@ TEST_F(PurgerTest, TheOnlyMemberThatKeepsLosingPacketsCountsAsAbsent) {
   }
 }
 
-TEST_F(PurgerTest, ALossyMemberIsWaitedForIfAPlacementHasNoMajorityWithoutIt) {
-  Placement pair = map_.placements.at(0);
-  pair.id = 2;
-  pair.n = 2;
-  for (PartitionRow& row : pair.table) row.slots.pop_back();
-  map_.placements.push_back(pair);
-  Random random(1);
-  look();
-  pass(10s);
-  kill_keys_of_both_kinds();
-  look();
-  lose_packets({slots_[1]}, 50, random);
-  EXPECT_TRUE(machine_.obstacles().empty());
+class LossyMemberTest : public PurgerTest {
+ protected:
+  LossyMemberTest() {
+    look();
+    pass(10s);
+    kill_keys_of_both_kinds();
+  }
+
+  void add_placement_of_two() {
+    Placement pair = map_.placements.at(0);
+    pair.id = 2;
+    pair.n = 2;
+    for (PartitionRow& row : pair.table) row.slots.pop_back();
+    map_.placements.push_back(pair);
+  }
+
+  bool is_left_out() {
+    Random random(1);
+    look();
+    lose_packets({slots_[1]}, 50, random);
+    return machine_.obstacles().contains({PurgeObstacle::Kind::silent, slots_[1]});
+  }
+};
+
+TEST_F(LossyMemberTest, IsWaitedForIfAKeyspaceHasNoMajorityWithoutIt) {
+  add_placement_of_two();
+  Keyspace keyspace = map_.keyspaces.at(0);
+  keyspace.id = 9;
+  keyspace.placement = 2;
+  map_.keyspaces.push_back(keyspace);
+  EXPECT_FALSE(is_left_out());
+}
+
+TEST_F(LossyMemberTest, IsWaitedForWhileAPlacementGrows) {
+  map_.placements.at(0).grows = true;
+  EXPECT_FALSE(is_left_out());
+}
+
+TEST_F(LossyMemberTest, IsLeftOutDespiteThePlacementOfADroppedKeyspace) {
+  add_placement_of_two();
+  EXPECT_TRUE(is_left_out());
 }
 
 TEST_F(PurgerTest, ALossyMemberIsWaitedForWhileAnotherIsDown) {
