@@ -121,8 +121,8 @@ records time out when many large values suddenly follow small ones.
 	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved. Correct those in the input, and load them from
 	there.
 
-	Give a retry the same options, such as *--keyspace*, *--keep-expiry* and *--if-absent*, without which it would replace
-	the existing values. Leave out those for the input's format, columns and key prefix, and *--resume*.
+	Give a retry another _FILE_, but the same *--keyspace*, *--keep-expiry* and *--if-absent*. Leave out *--resume*, and the
+	options for the input's format, columns and key prefix.
 
 	_FILE_ must be a regular file other than the input. It is overwritten, but a resumed run appends to it.
 

@@ -201,7 +201,7 @@ class BulkPut {
            reason, code);
     KeyValue record{sent.key.view(), sent.value.view()};
     if (sent.context) record.context = *sent.context;
-    // A retry without --ttl must not store the value for good.
+    // The record carries the ttl that applied to it, so that a retry needs no --ttl.
     const std::string option_ttl =
         std::to_string(std::chrono::ceil<std::chrono::milliseconds>(options_.ttl).count()) + "ms";
     const bool has_own_expiry = options_.keeps_expiry && sent.expiry;
