@@ -16,7 +16,7 @@ namespace {
 constexpr kv::Duration kStopTimeout = std::chrono::seconds(20);
 
 /// The allocator keeps freed blocks up to this size. Where memory allows, that includes values of a
-/// megabyte.
+/// megabyte. With a limit above 4 MiB, a memtable's aligned blocks would fragment the heap.
 uint64_t kept_block_bytes(uint64_t memory_bytes) {
   constexpr uint64_t kShare = 64, kLeast = 128u << 10, kMost = 4u << 20;
   const uint64_t room = memory_bytes - kv::limits::node_memory_bytes_min;

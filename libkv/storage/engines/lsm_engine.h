@@ -136,8 +136,6 @@ class LsmEngine final : public Engine {
   void choose_block_size();
   void note_flushed();
 
-  // Memory that is taken ahead, or given back.
-
   // Drops of ranges.
   void install_flushed(std::shared_ptr<ReadView> next, const std::vector<RangeDrop>& drops);
   void install_compacted(std::shared_ptr<ReadView> next, const std::vector<Sequence>& obsolete);

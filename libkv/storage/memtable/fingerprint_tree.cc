@@ -136,7 +136,6 @@ int FingerprintTree::Inner::compare_prefix(BytesView key) const {
   return key.substr(0, prefix).compare(separators()[0]->key().substr(0, prefix));
 }
 
-/// Whether `key` is below that separator, which is looked at only where the slices do not tell.
 /// How many separators are below `key`, or at it if `inclusive`.
 size_t FingerprintTree::Inner::separators_up_to(BytesView key, bool inclusive) const {
   const int order = compare_prefix(key);

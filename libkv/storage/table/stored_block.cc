@@ -97,10 +97,9 @@ Result<BlockBytes> open_in_place(BlockBytes stored, uint64_t salt, uint64_t offs
 
 }  // namespace
 
-Result<BlockBytes> open_stored_block(BytesView stored, uint64_t salt, uint64_t offset,
-                                     BlockHome home) {
+Result<BlockBytes> open_stored_block(BytesView stored, uint64_t salt, uint64_t offset) {
   KV_ASSIGN(const Payload payload, payload_of(stored, salt, offset));
-  return payload.is_raw() ? BlockBytes(payload.bytes, home) : unpacked(payload, home);
+  return payload.is_raw() ? BlockBytes(payload.bytes) : unpacked(payload, BlockHome::pool);
 }
 
 namespace {
@@ -119,8 +118,8 @@ Error unreadable(const std::string& path, uint64_t offset, const Error& error) {
 }
 
 Result<BlockBytes> open_read_block(BytesView stored, const std::string& path, BlockHandle handle,
-                                   uint64_t salt, BlockHome home) {
-  auto block = open_stored_block(stored, salt, handle.offset, home);
+                                   uint64_t salt) {
+  auto block = open_stored_block(stored, salt, handle.offset);
   if (!block) return fail(located(path, handle, block.error()));
   return block;
 }
@@ -130,14 +129,11 @@ Result<BlockBytes> read_stored_block(File& file, const std::string& path, BlockH
   if (handle.payload_bytes > kBlockBytesMax)
     return fail(located(path, handle, {ErrorKind::corrupt, "the block's length is absurd"}));
   const size_t wanted = stored_bytes(handle);
-  constexpr size_t kCopiedBytesMax = 8U << 10;
-  const bool is_large = wanted > kCopiedBytesMax;
-  BlockBytes stored = BlockBytes::of_size(wanted, is_large ? home : BlockHome::heap);
+  BlockBytes stored = BlockBytes::of_size(wanted, home);
   const auto read = file.read_at(handle.offset, {stored.data(), wanted});
   if (!read) return fail(unreadable(path, handle.offset, read.error()));
   if (*read != wanted)
     return fail(located(path, handle, {ErrorKind::corrupt, "the file is cut short"}));
-  if (!is_large) return open_read_block(stored.view(), path, handle, salt, home);
   auto block = open_in_place(std::move(stored), salt, handle.offset, home);
   if (!block) return fail(located(path, handle, block.error()));
   return block;

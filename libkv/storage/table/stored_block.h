@@ -49,8 +49,7 @@ uint64_t append_stored_block(std::string& to, BytesView block, Compression wante
 uint64_t make_stored_block(std::string* block, Compression wanted, uint64_t salt, uint64_t offset);
 
 /// The block behind `stored` (payload and trailer). Errors: corrupt, format (unknown compression).
-Result<BlockBytes> open_stored_block(BytesView stored, uint64_t salt, uint64_t offset,
-                                     BlockHome home = BlockHome::pool);
+Result<BlockBytes> open_stored_block(BytesView stored, uint64_t salt, uint64_t offset);
 
 /// What a file that is open does not give: a bad sector is damage of its place, as a bad checksum
 /// is, and is told as such (ErrorKind::corrupt).
@@ -68,6 +67,6 @@ Result<std::optional<BlockBytes>> read_cached_block(File& file, const std::strin
                                                     BlockHandle handle, uint64_t salt);
 /// The block in what somebody else has read from its place; the same errors.
 Result<BlockBytes> open_read_block(BytesView stored, const std::string& path, BlockHandle handle,
-                                   uint64_t salt, BlockHome home = BlockHome::pool);
+                                   uint64_t salt);
 
 }  // namespace kv

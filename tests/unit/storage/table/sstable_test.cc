@@ -83,9 +83,7 @@ TEST_F(SstableTest, FindsEveryKeyAndNoOther) {
   EXPECT_GT(counts_.cache_hits, 600u);
 }
 
-// A full cache keeps a block that the system had at once only when it is asked for again, and
-// immediately one that had to be waited for, or that a walk holds.
-TEST_F(SstableTest, AFullCacheKeepsWhatTheSystemHasWhenItComesBack) {
+TEST_F(SstableTest, AFullCacheAdmitsABlockUnlessTheReadBypassesIt) {
   write(700);
   const auto reader = *open();
   disk_.set_page_cache(100);
@@ -104,7 +102,7 @@ TEST_F(SstableTest, AFullCacheKeepsWhatTheSystemHasWhenItComesBack) {
     return is_kept();
   };
   fill_cache();
-  EXPECT_FALSE(is_kept_after(ReadMode::cached_only));
+  EXPECT_FALSE(is_kept_after(ReadMode::bypass_cache));
   EXPECT_TRUE(is_kept_after(ReadMode::cached_only));
   fill_cache();
   EXPECT_TRUE(is_kept_after(ReadMode::fill_cache));
