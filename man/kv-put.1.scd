@@ -88,7 +88,8 @@ records time out when many large values suddenly follow small ones.
 
 *--keep-expiry*
 	With *--jsonl*: make each value expire at its record's _expiry_, a UTC time such as _"2027-01-31T12:00:00Z"_ that overrides
-	_ttl_ and *--ttl*. Without this option, _expiry_ is ignored, with a warning.
+	_ttl_ and *--ttl*. A time in the past makes the key's value disappear. Without this option, _expiry_ is ignored, with a
+	warning.
 
 *--context* _FILE_
 	Replace only the values that were read when *kv-get --context-to* saved _FILE_. Values written since then remain as siblings.
@@ -121,10 +122,12 @@ records time out when many large values suddenly follow small ones.
 	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved. Correct those in the input, and load them from
 	there.
 
-	Give a retry another _FILE_, but the same *--keyspace*, *--keep-expiry* and *--if-absent*. Leave out *--resume*, and the
-	options for the input's format, columns and key prefix.
+	Give a retry the same options, above all *--keyspace*, *--sibling* and any condition. Leave out only *--resume*, and those
+	for the input's format, columns and key prefix. A retry is a new put: its ttl starts again, and it replaces later values,
+	also those from the same input. If keys repeat, load the input again instead.
 
-	_FILE_ must be a regular file other than the input. It is overwritten, but a resumed run appends to it.
+	_FILE_ must be a regular file other than the input, even if that comes through a pipe. It is overwritten, but a resumed run
+	appends to it.
 
 ; include resume
 

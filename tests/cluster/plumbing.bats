@@ -728,6 +728,16 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   kv-scan --jsonl --expiry | jq -e '.value == "{\"id\":1}" and .expiry != null'
 }
 
+@test "a rejected record keeps the context of --context, so its retry spares a concurrent write" {
+  use_shared_cluster 1 --partitions 8
+  kv-put --context-to seen key first
+  kv-put key concurrent
+  echo '{"key":"key","value":"mine"}' >records
+  assert_exit 2 kv-put --jsonl --context seen --keyspace "$KV_KEYSPACE-late" --rejects bad <records
+  kv-put --jsonl <bad
+  [[ $(kv-get --siblings --jsonl key | jq -r .value | sort | paste -sd ' ') == 'concurrent mine' ]]
+}
+
 @test "--ttl does not shorten the life of a rejected record that has its own expiry" {
   use_shared_cluster 1 --partitions 8
   kv-put --ttl 2400h key value

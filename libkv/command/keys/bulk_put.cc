@@ -200,8 +200,10 @@ class BulkPut {
     reject(options_.names_keys ? printable(sent.key.view()) : reader_.place_text(sent.place),
            reason, code);
     KeyValue record{sent.key.view(), sent.value.view()};
+    // The record carries the context and the ttl that applied to it, also if they were options.
+    const std::string option_context = options_.context ? context_to_text(*options_.context) : "";
+    if (options_.context) record.context = option_context;
     if (sent.context) record.context = *sent.context;
-    // The record carries the ttl that applied to it, so that a retry needs no --ttl.
     const std::string option_ttl =
         std::to_string(std::chrono::ceil<std::chrono::milliseconds>(options_.ttl).count()) + "ms";
     const bool has_own_expiry = options_.keeps_expiry && sent.expiry;
