@@ -96,8 +96,7 @@ class MemoryEngine final : public Engine {
  public:
   MemoryEngine(Environment& environment, Manifest manifest, CommitLog::Options log, Pairs pairs,
                RecoveryReport report)
-      : environment_(environment),
-        manifest_(manifest),
+      : manifest_(manifest),
         log_(environment, std::move(log)),
         pairs_(std::move(pairs)),
         report_(std::move(report)),
@@ -180,7 +179,6 @@ class MemoryEngine final : public Engine {
  private:
   static Error closed_error() { return {ErrorKind::unavailable, "the engine is closed"}; }
 
-  Environment& environment_;
   Manifest manifest_;
   CommitLog log_;
   Pairs pairs_;

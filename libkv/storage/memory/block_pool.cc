@@ -27,8 +27,9 @@ constexpr size_t kClassesPerDoubling = 16;
 constexpr auto kPieceAlignment = std::align_val_t{64};
 
 template <typename Header>
-Header* header_of(const void* memory, size_t bytes) {
-  return reinterpret_cast<Header*>(reinterpret_cast<uintptr_t>(memory) & ~(uintptr_t{bytes} - 1));
+Header* header_of(void* memory, size_t bytes) {
+  const size_t offset = reinterpret_cast<uintptr_t>(memory) & (bytes - 1);
+  return reinterpret_cast<Header*>(static_cast<char*>(memory) - offset);
 }
 
 template <typename Node>
