@@ -305,7 +305,7 @@ class TowardsPlan final : private NextRing {
     const Members present = holders_of(row->slots);
     const auto leavers = pair(present, holders_of(wanted.slots));
     const auto first = std::find_if(leavers.begin(), leavers.end(), [&](const auto& each) {
-      return ready_.count(each.first) != 0;
+      return ready_.count(each.first) != 0 && slots_on_host_of(each.first, *row) <= 1;
     });
     if (!leavers.empty() && first == leavers.end()) return;
     std::vector<Slot> slots;
@@ -323,6 +323,14 @@ class TowardsPlan final : private NextRing {
     if (slots == row->slots && fallbacks == row->fallbacks) return;
     count(leavers.empty() ? "rows put in order" : "moves begun");
     change(row, std::move(slots), std::move(fallbacks));
+  }
+
+  /// While N rises, a member may have two slots of a row. A newcomer on its host must wait until
+  /// another member has taken one of them, or the host would have two replicas.
+  ptrdiff_t slots_on_host_of(MemberNumber newcomer, const PartitionRow& row) const {
+    return std::ranges::count_if(row.slots, [&](const Slot& slot) {
+      return share_host(map_.member(slot.owner)->labels, map_.member(newcomer)->labels);
+    });
   }
 
   /// Maps each newcomer to the member whose slot it takes; one that has two gives one. Newcomer and

@@ -308,5 +308,10 @@ TEST(RingMoves, NoMoveIsBegunAndUndoneForEver) {
   EXPECT_TRUE(comes_to_rest(30980746979123399));
 }
 
+/// With this seed, a member has two slots of a row, and one of them goes to a member on its host.
+TEST(RingMoves, AHostKeepsOneReplicaWhileNRises) {
+  EXPECT_TRUE(comes_to_rest(8747736451831848));
+}
+
 }  // namespace
 }  // namespace kv
