@@ -122,9 +122,9 @@ records time out when many large values suddenly follow small ones.
 	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved. Correct those in the input, and load them from
 	there.
 
-	Give a retry the same options, above all *--keyspace*, *--sibling* and any condition. Leave out only *--resume*, and those
-	for the input's format, columns and key prefix. A retry is a new put: its ttl starts again, and it replaces later values,
-	also those from the same input. If keys repeat, load the input again instead.
+	Give a retry another _FILE_, but otherwise the same options, above all *--keyspace*, *--sibling* and any condition. Leave out
+	only *--resume*, and those for the input's format, columns and key prefix. A retry is a new put: its ttl starts again, and it
+	may replace later values, also those from the same input. If keys repeat, load the input again instead.
 
 	_FILE_ must be a regular file other than the input, even if that comes through a pipe. It is overwritten, but a resumed run
 	appends to it.
