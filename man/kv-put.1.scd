@@ -127,7 +127,8 @@ records time out when many large values suddenly follow small ones.
 	may replace later values, also those from the same input. If keys repeat, load the input again instead.
 
 	_FILE_ must be a regular file other than the input, even if that comes through a pipe. It is overwritten, but a resumed run
-	appends to it.
+	appends to it. If the command notices that _FILE_ is the input, it exits 2. Behind a pipe it cannot always notice that, and
+	the file's records may then be lost.
 
 ; include resume
 

@@ -714,6 +714,54 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   assert_exit 0 kv-put --jsonl --rejects other <bad
 }
 
+# Starts the command line $1 with its output on descriptor 7, and waits until it has written.
+start_producer() {
+  exec 7< <(bash -c "$1" 3>&-)
+  await 30 read -r -t 0 -u 7
+}
+
+@test "a rejects file that the pipeline is still reading is not emptied" {
+  use_shared_cluster 1 --partitions 8
+  # The file is far larger than the pipes' buffers, so most of it is unread when the command begins.
+  jq -nc 'range(5000) | {key: "k\(.)", value: ("v" * 1500)}' >original
+  cp original bad
+  start_producer 'cat bad'
+  assert_exit 2 kv-put --jsonl --rejects bad <&7
+  assert_message 'the rejects file is the input'
+  echo 1 >position
+  start_producer 'cat bad'
+  assert_exit 2 kv-put --jsonl --rejects bad --resume position <&7
+  assert_message 'the rejects file is the input'
+  start_producer 'cat bad | grep k | jq -c .'
+  assert_exit 2 kv-del --jsonl --rejects bad <&7
+  assert_message 'the rejects file is the input'
+  cmp original bad
+  assert_equal "$(kv-scan --keys)" ''
+
+  # That pipeline is still reading, but does not feed this command. The producer here holds the file open without
+  # reading it, as under flock(1).
+  exec 8<&7
+  start_producer 'exec 9<bad; cat original'
+  assert_exit 0 kv-put --jsonl --rejects bad <&7
+  exec 7<&- 8<&-
+  assert_equal "$(<bad)" ''
+  assert_equal "$(kv-scan --keys | wc -l)" 5000
+
+  # The script itself has read a part of the file, and all its commands inherit the descriptor.
+  printf 'first\nsecond\n' >bad
+  exec 9<bad
+  read -r -u 9
+  assert_exit 0 kv-put --jsonl --rejects bad < <(cat original)
+  exec 9<&-
+}
+
+@test "the rejects of an earlier run are removed although the input is idle" {
+  use_shared_cluster 1 --partitions 8
+  echo earlier >bad
+  assert_exit 0 kv-put --tsv --rejects bad < <(await 30 test ! -s bad && printf 'k\tv\n')
+  assert_equal "$(kv-get k)" v
+}
+
 @test "a retry of rejects keeps --ttl, and never stores the reasons as values" {
   use_shared_cluster 1 --partitions 8
   local late=$KV_KEYSPACE-late

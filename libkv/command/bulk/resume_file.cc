@@ -1,9 +1,14 @@
 #include "libkv/command/bulk/resume_file.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <filesystem>
 #include <fstream>
+#include <vector>
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 
 #include "libkv/base/hash.h"
@@ -13,6 +18,8 @@
 namespace kv {
 
 namespace {
+
+namespace fs = std::filesystem;
 
 Status replace_file(const std::string& path, const std::string& text) {
   PosixFileSystem files;
@@ -24,6 +31,61 @@ Status replace_file(const std::string& path, const std::string& text) {
     KV_TRY((*file)->write_at(0, text));
   }
   return files.rename(temporary, path);
+}
+
+bool is_same_file(const struct stat& a, const struct stat& b) {
+  return a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/// Lists a directory of /proc, which may vanish meanwhile.
+std::vector<fs::path> proc_entries(const fs::path& directory) {
+  std::vector<fs::path> paths;
+  std::error_code error;
+  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error))
+    paths.push_back(entry->path());
+  return paths;
+}
+
+/// Returns true if the process has read some of `file`, but not all.
+bool is_reading(const fs::path& process, const struct stat& file) {
+  for (const fs::path& descriptor : proc_entries(process / "fd")) {
+    struct stat opened;
+    if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
+    // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
+    std::ifstream info(process / "fdinfo" / descriptor.filename());
+    std::string label;
+    off_t position = 0;
+    int flags = 0;
+    info >> label >> position >> label >> std::oct >> flags;
+    if (info && (flags & O_ACCMODE) == O_RDONLY && position > 0 && position < file.st_size)
+      return true;
+  }
+  return false;
+}
+
+/// Returns true if an earlier command of this pipeline is seen reading `file`, as in
+/// `cat FILE | kv-put --rejects FILE`. That command may need a moment to open the file. The wait
+/// for it is short, so that a run with an idle input does not show an earlier run's rejects.
+bool feeds_stdin(const struct stat& file) {
+  // A descriptor that this process has inherited is open in the whole pipeline.
+  if (is_reading("/proc/self", file)) return false;
+  pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
+  ::poll(&input, 1, 500);
+
+  const std::vector<fs::path> processes = proc_entries("/proc");
+  std::error_code error;
+  std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
+  for (size_t i = 0; i < pipes.size(); ++i) {
+    if (!pipes[i].native().starts_with("pipe:")) continue;
+    for (const fs::path& process : processes) {
+      if (fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
+      if (is_reading(process, file)) return true;
+      fs::path earlier = fs::read_symlink(process / "fd/0", error);
+      if (std::ranges::find(pipes, earlier) == pipes.end()) pipes.push_back(std::move(earlier));
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -98,9 +160,9 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   const bool exists = ::stat(path.c_str(), &rejects) == 0;
   if (exists && !S_ISREG(rejects.st_mode))
     return fail(ErrorKind::invalid, path + ": is not a regular file, which --rejects needs");
-  const bool is_input = exists && ::fstat(0, &input) == 0 && input.st_dev == rejects.st_dev &&
-                        input.st_ino == rejects.st_ino;
-  if (is_input)
+  const bool may_be_input = exists && ::fstat(0, &input) == 0;
+  const bool may_be_piped = may_be_input && S_ISFIFO(input.st_mode) && rejects.st_size > 0;
+  if ((may_be_input && is_same_file(input, rejects)) || (may_be_piped && feeds_stdin(rejects)))
     return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
   PosixFileSystem files;
   auto file = files.open(path, OpenMode::write);
