@@ -127,8 +127,8 @@ records time out when many large values suddenly follow small ones.
 	may replace later values, also those from the same input. If keys repeat, load the input again instead.
 
 	_FILE_ must be a regular file other than the input, even if that comes through a pipe. It is overwritten, but a resumed run
-	appends to it. If the command notices that _FILE_ is the input, it exits 2. Behind a pipe it cannot always notice that, and
-	the file's records may then be lost.
+	appends to it. The command exits 2 if it detects that _FILE_ is the input. Through a pipe it cannot always detect this. It
+	then empties _FILE_, and the records that are not yet stored may be lost.
 
 ; include resume
 

@@ -755,6 +755,41 @@ start_producer() {
   exec 9<&-
 }
 
+@test "a rejects file that is read through an inherited descriptor is not emptied" {
+  use_shared_cluster 1 --partitions 8
+  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
+  exec 9<bad
+  start_producer 'cat <&9'
+  assert_exit 2 kv-put --jsonl --rejects bad <&7
+  assert_message 'the rejects file is the input'
+  exec 7<&- 9<&-
+  cmp original bad
+}
+
+@test "a rejects file that the command has open under the producer's descriptor number is not emptied" {
+  use_shared_cluster 1 --partitions 8
+  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
+  # shellcheck disable=SC2016 # The producer's shell expands the variable.
+  start_producer 'exec 9<bad; while read -r -u 9 line; do echo "$line"; done'
+  assert_exit 2 kv-put --jsonl --rejects bad <&7 9<bad
+  assert_message 'the rejects file is the input'
+  exec 7<&-
+  cmp original bad
+}
+
+@test "a rejects file that feeds a named pipe is not emptied" {
+  use_shared_cluster 1 --partitions 8
+  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
+  mkfifo feed
+  cat bad >feed 3>&- &
+  exec 7<feed
+  await 30 read -r -t 0 -u 7
+  assert_exit 2 kv-put --jsonl --rejects bad <&7
+  assert_message 'the rejects file is the input'
+  exec 7<&-
+  cmp original bad
+}
+
 @test "the rejects of an earlier run are removed although the input is idle" {
   use_shared_cluster 1 --partitions 8
   echo earlier >bad

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <vector>
 
 #include <fcntl.h>
@@ -47,8 +48,10 @@ std::vector<fs::path> proc_entries(const fs::path& directory) {
   return paths;
 }
 
-/// Returns true if the process has read some of `file`, but not all.
-bool is_reading(const fs::path& process, const struct stat& file) {
+/// Returns the names of the descriptors from which the process has read some of `file`, but not
+/// all.
+std::set<fs::path> reading_descriptors(const fs::path& process, const struct stat& file) {
+  std::set<fs::path> names;
   for (const fs::path& descriptor : proc_entries(process / "fd")) {
     struct stat opened;
     if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
@@ -59,17 +62,17 @@ bool is_reading(const fs::path& process, const struct stat& file) {
     int flags = 0;
     info >> label >> position >> label >> std::oct >> flags;
     if (info && (flags & O_ACCMODE) == O_RDONLY && position > 0 && position < file.st_size)
-      return true;
+      names.insert(descriptor.filename());
   }
-  return false;
+  return names;
 }
 
 /// Returns true if an earlier command of this pipeline is seen reading `file`, as in
 /// `cat FILE | kv-put --rejects FILE`. That command may need a moment to open the file. The wait
 /// for it is short, so that a run with an idle input does not show an earlier run's rejects.
 bool feeds_stdin(const struct stat& file) {
-  // A descriptor that this process has inherited is open in the whole pipeline.
-  if (is_reading("/proc/self", file)) return false;
+  // The whole pipeline has inherited these descriptors from its shell, so they prove nothing.
+  const std::set<fs::path> inherited = reading_descriptors("/proc/self", file);
   pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
   ::poll(&input, 1, 500);
 
@@ -77,10 +80,11 @@ bool feeds_stdin(const struct stat& file) {
   std::error_code error;
   std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
   for (size_t i = 0; i < pipes.size(); ++i) {
-    if (!pipes[i].native().starts_with("pipe:")) continue;
+    if (pipes[i].empty()) continue;
     for (const fs::path& process : processes) {
       if (fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
-      if (is_reading(process, file)) return true;
+      if (!std::ranges::includes(inherited, reading_descriptors(process, file))) return true;
+      if (!fs::is_fifo(process / "fd/0", error)) continue;
       fs::path earlier = fs::read_symlink(process / "fd/0", error);
       if (std::ranges::find(pipes, earlier) == pipes.end()) pipes.push_back(std::move(earlier));
     }
