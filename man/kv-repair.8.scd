@@ -35,6 +35,9 @@ in the network.
 Any other replica that lacks many keys gets a *stream* of the missing ap records, which runs for a fifth of the time while clients
 are active.
 
+A copy waits up to three seconds for a suspected member whose replica it needs for a majority. If the kv-repair of a refilling
+member is down for longer than that, other members send it the records one by one, which is slower.
+
 ## The end of a refill
 
 A replica that has lost data is whole again once it is in sync with all others. A member that is down or whose start is

@@ -18,6 +18,21 @@ namespace {
 constexpr Duration kRestPerRefusedByte = 1us;
 constexpr Duration kFullRestMax = 5min;
 
+/// Begins a wait for the member when its cause appears, and forgets it when the cause has gone.
+void set_wait(std::map<MemberNumber, Instant>* waits, MemberNumber member, bool has_cause,
+              Instant until) {
+  if (has_cause) {
+    waits->try_emplace(member, until);
+  } else {
+    waits->erase(member);
+  }
+}
+
+bool is_awaited(const std::map<MemberNumber, Instant>& waits, MemberNumber member, Instant now) {
+  const auto until = waits.find(member);
+  return until != waits.end() && now < until->second;
+}
+
 }  // namespace
 
 AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
@@ -43,6 +58,10 @@ void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions)
   for (const auto& [member, state] : view.liveness) {
     const bool returned = state.is_up(DaemonKind::node) && !view_.is_up(member, DaemonKind::node);
     if (returned || map_changed) compare_at_[member] = now;
+    const Instant until = now + settings_.refill_wait;
+    set_wait(&suspect_awaited_until_, member, state.liveness == Liveness::suspect, until);
+    set_wait(&repair_awaited_until_, member,
+             state.runs(DaemonKind::node) && !state.runs(DaemonKind::repair), until);
   }
   view_ = view;
   if (map_changed && view_.map) fillers_ = copies_begun(*view_.map).size();
@@ -167,7 +186,7 @@ void AntiEntropy::on_roots(const msg::TreeRootsTold& answer, Instant now, Repair
       if (root.refilling)
         (own ? comparison.own_refilling : comparison.refilling).insert(root.partition);
     }
-    if (comparison.own_told && comparison.peer_told) finish_comparison(peer, actions);
+    if (comparison.own_told && comparison.peer_told) finish_comparison(peer, now, actions);
     break;
   }
   pump(now, actions);
@@ -184,7 +203,7 @@ void AntiEntropy::drop_outdated(const Comparison& comparison, RepairActions* act
   actions->sends.push_back({self_, std::move(drop)});
 }
 
-void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
+void AntiEntropy::finish_comparison(MemberNumber peer, Instant now, RepairActions* actions) {
   const Comparison comparison = std::move(comparing_[peer]);
   comparing_.erase(peer);
   drop_outdated(comparison, actions);
@@ -211,11 +230,14 @@ void AntiEntropy::finish_comparison(MemberNumber peer, RepairActions* actions) {
       doubts_.erase({partition, self_, peer});
       continue;
     }
-    // The node lists a refill a moment after its roots show it. Far sources wait for that list.
+    // The node lists a refill a moment after its roots show it. Only a listed refill waits for
+    // nearer sources and for voters.
     const RepairTask task{partition, self_, peer};
     const bool is_unlisted =
         comparison.own_refilling.contains(partition) && !refills_.contains(partition);
-    if (!is_unlisted || !peers_.has_nearer_source(task)) enqueue(task, false);
+    if (is_unlisted && (peers_.has_nearer_source(task) || waits_for_voters(partition, now)))
+      continue;
+    enqueue(task, false);
   }
 }
 
@@ -246,12 +268,14 @@ PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) co
 }
 
 /// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
-bool AntiEntropy::is_left_to_peer(const RepairTask& task) const {
+bool AntiEntropy::is_left_to_peer(const RepairTask& task, Instant now) const {
   const bool is_own_whole =
       !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
   if (task.one != self_ || !is_own_whole || damaged_.contains(task.partition) ||
       !refill_themselves_.contains({task.partition, task.other}))
     return false;
+  // A member's daemons start one after another, and only its own kv-repair can copy tables.
+  if (is_awaited(repair_awaited_until_, task.other, now)) return true;
   return std::ranges::any_of(peers_.other_slots(task.partition), [&](MemberNumber member) {
     const bool is_nearer = member == task.other ||
                            peers_.distance(member, task.other) < peers_.distance(self_, task.other);
@@ -264,13 +288,33 @@ bool AntiEntropy::is_left_to_peer(const RepairTask& task) const {
 /// come.
 bool AntiEntropy::waits_for_nearer(const RepairTask& task, Instant now) const {
   if (!refills_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
-  if (refills_.began_after(task.partition, now - settings_.near_source_wait))
+  if (refills_.began_after(task.partition, now - settings_.refill_wait))
     return peers_.has_nearer_source(task);
   return std::ranges::any_of(peers_.sources(task.partition), [&](MemberNumber source) {
     return peers_.distance(self_, source) < peers_.distance(self_, task.other) &&
            view_.is_up(source, DaemonKind::node) &&
            queued_.contains({task.partition, self_, source});
   });
+}
+
+/// Returns true if the partition may have cp keys, and the other slots have a majority only with
+/// members that came under suspicion a moment ago. A kv-gossip that has just started suspects all.
+/// An exchange counts on the members that are up when it begins, and without a majority it would
+/// run a round for each cp key instead of copying it.
+bool AntiEntropy::waits_for_voters(const PartitionKey& partition, Instant now) const {
+  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
+  if (row == nullptr) return false;
+  size_t up = 0, suspected = 0;
+  for (const Slot& slot : row->slots) {
+    if (slot.owner == self_ || view_.map->is_dead(slot.owner)) continue;
+    if (is_awaited(suspect_awaited_until_, slot.owner, now)) ++suspected;
+    if (view_.is_up(slot.owner, DaemonKind::node)) ++up;
+  }
+  const size_t majority = majority_of(row->slots);
+  return up < majority && up + suspected >= majority &&
+         std::ranges::any_of(view_.map->keyspaces, [&partition](const Keyspace& keyspace) {
+           return keyspace.placement == partition.placement && keyspace.kind == KeyspaceKind::cp;
+         });
 }
 
 Pace& AntiEntropy::pace_of(MemberNumber member) {
@@ -299,7 +343,8 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
         running_.begin(), running_.end(),
         [&task](const Running& running) { return running.task.partition == task.partition; });
     if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now) ||
-        rests_for_full_disk(task, now)) {
+        rests_for_full_disk(task, now) ||
+        (refills_.contains(task.partition) && waits_for_voters(task.partition, now))) {
       queue_.push_back(task);
       continue;
     }
@@ -307,7 +352,7 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
     // A peer that is away is compared again when it returns; a debt is listed again.
     if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node))
       continue;
-    if (peers_.other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task))
+    if (peers_.other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task, now))
       continue;
     // Another first look would postpone the second, and frequent ones would prevent it.
     const auto doubt = doubts_.find(task);
@@ -459,7 +504,7 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
     note_refused_bytes(ended, now);
     if (ended.exchange->state() == PartitionExchange::State::failed) {
       ++counters_.failed;
-      if (refills_.began_after(ended.task.partition, now - settings_.near_source_wait))
+      if (refills_.began_after(ended.task.partition, now - settings_.refill_wait))
         refills_begun_.erase(ended.task.partition);
       pace_of(ended.task.other).on_failure();
       const PartitionExchange& failed = *ended.exchange;

@@ -17,7 +17,7 @@
 // member's alone, and one that a successor fills by that successor's, with its slot's owner: so
 // nothing comes twice. Of several sources the nearest comes first, and leaves little to the others.
 // Over a slow link, too, each copy fetches what it lacks, or every source would send the same.
-// While the kv-repair of a refilling copy is down, the nearest sources refill it.
+// If the kv-repair of a refilling copy stays down, the nearest sources refill it record by record.
 //
 // Pure.
 #pragma once
@@ -48,9 +48,9 @@ class AntiEntropy {
     DamagedCopies::Settings damage;
     Pace::Bounds exchanges = {1, 2, 8};  ///< At once: fewer while the nodes have much to do.
     Duration second_look_after = 1s;     ///< Where only the trees tell that copies differ.
-    /// At the start of a refill, far sources wait so long for a near one that is suspected or
-    /// fails.
-    Duration near_source_wait = 3s;
+    /// A refill waits so long for what would make it cheaper: a near source that is suspected or
+    /// fails, a suspected member whose votes on cp keys it needs, or its own member's kv-repair.
+    Duration refill_wait = 3s;
     PartitionExchange::Settings exchange;
   };
   AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed);
@@ -119,14 +119,15 @@ class AntiEntropy {
   };
   void compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions, Instant now,
                     RepairActions* actions);
-  void finish_comparison(MemberNumber peer, RepairActions* actions);
+  void finish_comparison(MemberNumber peer, Instant now, RepairActions* actions);
   void drop_outdated(const Comparison& comparison, RepairActions* actions);
   void note_losses(const msg::OwedTold& answer, Instant now);
   void enqueue(const RepairTask& task, bool urgent);
   PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
-  bool is_left_to_peer(const RepairTask& task) const;
+  bool is_left_to_peer(const RepairTask& task, Instant now) const;
   void tell_of_links(const RepairTask& task, PartitionExchange& exchange) const;
   bool waits_for_nearer(const RepairTask& task, Instant now) const;
+  bool waits_for_voters(const PartitionKey& partition, Instant now) const;
   Pace& pace_of(MemberNumber member);
   void pace_copies(const PartitionExchange& exchange);
   void note_refused_bytes(const Running& ended, Instant now);
@@ -167,6 +168,8 @@ class AntiEntropy {
   size_t fillers_ = 0;                       ///< Members that fill copies, by the map.
   std::set<PartitionKey> refills_begun_;     ///< Their nearest source was tried.
   std::map<MemberNumber, Instant> full_rests_until_;
+  /// Until when refills wait for a suspected member, and for a kv-repair whose kv-node runs.
+  std::map<MemberNumber, Instant> suspect_awaited_until_, repair_awaited_until_;
   DamagedCopies damaged_;
   CopyPace copy_pace_;
   std::set<PartitionKey> outdated_;  ///< As the own kv-node has last listed them.

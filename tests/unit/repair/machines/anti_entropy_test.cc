@@ -162,6 +162,7 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
 TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   struct Case {
     bool own_refills = false, other_refills = false, other_repairs = true;
+    Duration answered_after{};
   };
   // How many nodes are asked for their trees' leaves, once the roots have shown a difference.
   const auto asked = [](const Case& how) {
@@ -177,7 +178,7 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
         const bool is_other = to == world.slot(1);
         const msg::TreeRoot root = {world.partition(), is_other ? 6u : 5u,
                                     is_other && how.other_refills};
-        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow + how.answered_after, &actions);
       }
     };
     msg::OwedTold told;
@@ -192,7 +193,10 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   EXPECT_EQ(asked({}), 2u);
   EXPECT_EQ(asked({.other_refills = true}), 0u);
   EXPECT_EQ(asked({.own_refills = true, .other_refills = true}), 2u) << "each may have a part";
-  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false}), 2u) << "else it stays empty";
+  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false, .answered_after = 2s}), 0u)
+      << "its kv-repair may be about to start";
+  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false, .answered_after = 3s}), 2u)
+      << "else it stays empty";
 }
 
 TEST(AntiEntropy, AnAdditionalCopyIsFilledFromAllOthers) {
@@ -878,14 +882,15 @@ TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
 }
 
 /// Runs the machine of slot 0. Only the root of slot 1 differs from its own, and `refilling` says
-/// by its roots that it refills. Returns true if an exchange begins.
-bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling) {
+/// by its roots that it refills, `later` than the view came. Returns true if an exchange begins.
+bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling,
+                           Duration later = {}) {
   AntiEntropy machine = world.machine(world.slot(0));
   RepairActions asked, actions;
   machine.on_view(world.view(), kNow, &asked);
   for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
     const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
-    machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+    machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow + later, &actions);
   }
   return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
 }
@@ -900,15 +905,97 @@ TEST(AntiEntropy, ARefillThatIsNotListedYetTakesNoFarSource) {
   EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
 }
 
+TEST(AntiEntropy, ARefillThatIsNotListedYetWaitsForASuspectedVoter) {
+  AntiEntropyWorld world;
+  world.suspect(world.slot(2));
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0))) << "ap keys need no votes";
+  world.add_cp_keyspace();
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(0)));
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0), 3s));
+  EXPECT_TRUE(exchanges_after_roots(world, 0)) << "a whole replica votes itself";
+}
+
+// Slot 0 refills a partition with cp keys. Of its two sources, slot 2 is suspected.
+class SuspectedVoterTest : public testing::Test {
+ protected:
+  SuspectedVoterTest() {
+    world_.add_cp_keyspace();
+    world_.suspect(world_.slot(2));
+    machine_.on_view(world_.view(), kNow, &actions_);
+  }
+  void list_refill(Instant now) {
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions_).at(0).second.id;
+    told.refilling = {world_.partition()};
+    machine_.on_owed(told, now, &actions_);
+  }
+  bool has_begun() const { return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions_).empty(); }
+
+  AntiEntropyWorld world_;
+  AntiEntropy machine_ = world_.machine(world_.slot(0));
+  RepairActions actions_;
+};
+
+TEST_F(SuspectedVoterTest, TheRefillBeginsWhenTheVoterIsHeard) {
+  list_refill(kNow);
+  EXPECT_FALSE(has_begun());
+  world_.set_up(world_.slot(2), true);
+  machine_.on_view(world_.view(), kNow + 100ms, &actions_);
+  EXPECT_TRUE(has_begun());
+}
+
+TEST_F(SuspectedVoterTest, TheRefillDoesNotWaitForAVoterThatIsDown) {
+  list_refill(kNow);
+  world_.set_up(world_.slot(2), false);
+  machine_.on_view(world_.view(), kNow + 100ms, &actions_);
+  EXPECT_TRUE(has_begun());
+}
+
+TEST_F(SuspectedVoterTest, ALastingSuspicionDelaysTheRefillByThreeSeconds) {
+  list_refill(kNow);
+  machine_.on_view(world_.view(), kNow + 2900ms, &actions_);
+  EXPECT_FALSE(has_begun());
+  machine_.on_tick(kNow + 3s, &actions_);
+  EXPECT_TRUE(has_begun());
+}
+
+TEST_F(SuspectedVoterTest, ANewSuspicionHasItsOwnWait) {
+  world_.set_up(world_.slot(2), true);
+  machine_.on_view(world_.view(), kNow + 1s, &actions_);
+  world_.suspect(world_.slot(2));
+  machine_.on_view(world_.view(), kNow + 4s, &actions_);
+  list_refill(kNow + 4s);
+  EXPECT_FALSE(has_begun());
+}
+
+TEST(AntiEntropy, ASuccessorWaitsOnlyForVotersThatItNeeds) {
+  for (const bool are_two_suspected : {false, true}) {
+    AntiEntropyWorld world;
+    const MemberNumber self = world.fallback();
+    world.add_cp_keyspace();
+    world.move_to_fallback();
+    world.suspect(world.slot(0));
+    if (are_two_suspected) world.suspect(world.slot(1));
+    AntiEntropy machine = world.machine(self);
+    RepairActions actions;
+    machine.on_view(world.view(), kNow, &actions);
+    msg::OwedTold told;
+    told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
+    told.refilling = {world.partition()};
+    machine.on_owed(told, kNow, &actions);
+    EXPECT_EQ(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty(), are_two_suspected);
+  }
+}
+
 TEST(AntiEntropy, ACopyWithoutItsOwnRepairIsRefilledByTheNearestMember) {
   AntiEntropyWorld world;
   const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
   world.set_daemons(world.slot(1), no_repair);
-  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1), 3s));
   world.set_dc(world.slot(0), "far");
-  EXPECT_FALSE(exchanges_after_roots(world, world.slot(1)));
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(1), 3s));
   world.set_daemons(world.slot(2), no_repair);
-  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1)));
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(1), 3s));
 }
 
 }  // namespace
