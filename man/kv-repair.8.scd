@@ -35,8 +35,9 @@ in the network.
 Any other replica that lacks many keys gets a *stream* of the missing ap records, which runs for a fifth of the time while clients
 are active.
 
-A copy waits up to three seconds for a suspected member whose replica it needs for a majority. If the kv-repair of a refilling
-member is down for longer than that, other members send it the records one by one, which is slower.
+Beside a cp keyspace, a copy waits up to three seconds for a suspected member that is needed for a majority. A member that has
+lost data gets three seconds to start its kv-repair. If that is down later, the other members send the records one by one, which is
+slower. A join waits for the new member's kv-repair.
 
 ## The end of a refill
 

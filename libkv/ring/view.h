@@ -23,9 +23,9 @@ struct MemberLiveness {
   uint8_t daemons_up =
       0;  ///< Bit DaemonKind: its member says that this daemon runs; and the above.
 
-  /// True if the member last said that the daemon runs, even if it is suspected or down now.
-  bool runs(DaemonKind kind) const { return (daemons_up & (1u << static_cast<int>(kind))) != 0; }
-  bool is_up(DaemonKind kind) const { return liveness == Liveness::alive && runs(kind); }
+  bool is_up(DaemonKind kind) const {
+    return liveness == Liveness::alive && (daemons_up & (1u << static_cast<int>(kind))) != 0;
+  }
   friend bool operator==(const MemberLiveness&, const MemberLiveness&) = default;
 };
 

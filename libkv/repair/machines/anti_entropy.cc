@@ -58,10 +58,8 @@ void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions)
   for (const auto& [member, state] : view.liveness) {
     const bool returned = state.is_up(DaemonKind::node) && !view_.is_up(member, DaemonKind::node);
     if (returned || map_changed) compare_at_[member] = now;
-    const Instant until = now + settings_.refill_wait;
-    set_wait(&suspect_awaited_until_, member, state.liveness == Liveness::suspect, until);
-    set_wait(&repair_awaited_until_, member,
-             state.runs(DaemonKind::node) && !state.runs(DaemonKind::repair), until);
+    set_wait(&suspect_awaited_until_, member, state.liveness == Liveness::suspect,
+             now + settings_.refill_wait);
   }
   view_ = view;
   if (map_changed && view_.map) fillers_ = copies_begun(*view_.map).size();
@@ -207,6 +205,9 @@ void AntiEntropy::finish_comparison(MemberNumber peer, Instant now, RepairAction
   const Comparison comparison = std::move(comparing_[peer]);
   comparing_.erase(peer);
   drop_outdated(comparison, actions);
+  // There is one wait for each refill, or a kv-repair that keeps crashing would renew it for ever.
+  set_wait(&repair_awaited_until_, peer, !comparison.refilling.empty(),
+           now + settings_.refill_wait);
   if (comparison.in_doubt) {
     compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
     wake_ = std::min(wake_, compare_at_[peer]);

@@ -168,7 +168,7 @@ class AntiEntropy {
   size_t fillers_ = 0;                       ///< Members that fill copies, by the map.
   std::set<PartitionKey> refills_begun_;     ///< Their nearest source was tried.
   std::map<MemberNumber, Instant> full_rests_until_;
-  /// Until when refills wait for a suspected member, and for a kv-repair whose kv-node runs.
+  /// Until when refills wait for a suspected member, and for the kv-repair of one that refills.
   std::map<MemberNumber, Instant> suspect_awaited_until_, repair_awaited_until_;
   DamagedCopies damaged_;
   CopyPace copy_pace_;

@@ -55,10 +55,11 @@ class AntiEntropyWorld {
     row.changed = ++map.epoch;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
-  void add_cp_keyspace() {
+  void add_cp_keyspace(bool in_another_placement = false) {
     ClusterMap map = *view_.map;
     map.keyspaces.push_back(map.keyspaces[0]);
     map.keyspaces.back().kind = KeyspaceKind::cp;
+    if (in_another_placement) ++map.keyspaces.back().placement;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
   void make_strict(uint8_t w) {
@@ -126,6 +127,7 @@ class AntiEntropyWorld {
 };
 
 constexpr Instant kNow{std::chrono::seconds(10)};
+constexpr uint8_t kWithoutRepair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
 
 TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
   AntiEntropyWorld world;
@@ -161,14 +163,11 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
 /// Its own kv-repair fetches all of it, and from one source: else each record came several times.
 TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   struct Case {
-    bool own_refills = false, other_refills = false, other_repairs = true;
-    Duration answered_after{};
+    bool own_refills = false, other_refills = false;
   };
   // How many nodes are asked for their trees' leaves, once the roots have shown a difference.
   const auto asked = [](const Case& how) {
     AntiEntropyWorld world;
-    const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
-    if (!how.other_repairs) world.set_daemons(world.slot(1), no_repair);
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -178,7 +177,7 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
         const bool is_other = to == world.slot(1);
         const msg::TreeRoot root = {world.partition(), is_other ? 6u : 5u,
                                     is_other && how.other_refills};
-        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow + how.answered_after, &actions);
+        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
       }
     };
     msg::OwedTold told;
@@ -193,10 +192,6 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   EXPECT_EQ(asked({}), 2u);
   EXPECT_EQ(asked({.other_refills = true}), 0u);
   EXPECT_EQ(asked({.own_refills = true, .other_refills = true}), 2u) << "each may have a part";
-  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false, .answered_after = 2s}), 0u)
-      << "its kv-repair may be about to start";
-  EXPECT_EQ(asked({.other_refills = true, .other_repairs = false, .answered_after = 3s}), 2u)
-      << "else it stays empty";
 }
 
 TEST(AntiEntropy, AnAdditionalCopyIsFilledFromAllOthers) {
@@ -881,18 +876,26 @@ TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
   }
 }
 
-/// Runs the machine of slot 0. Only the root of slot 1 differs from its own, and `refilling` says
-/// by its roots that it refills, `later` than the view came. Returns true if an exchange begins.
+/// Has the machine of slot 0 compare its roots. Only the root of slot 1 differs from its own, and
+/// `refilling` says by its roots that it refills. Returns true if an exchange begins.
+bool exchanges_at(Instant now, AntiEntropy* machine, const AntiEntropyWorld& world,
+                  MemberNumber refilling) {
+  RepairActions asked, actions;
+  machine->on_view(world.view(), now, &asked);
+  machine->compare_now(now, &asked);
+  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
+    const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
+    machine->on_roots({ask.id, Answer::ok, 1, {root}}, now, &actions);
+  }
+  return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
+}
+
+/// The same with a new machine, which compares at once and again `later`.
 bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling,
                            Duration later = {}) {
   AntiEntropy machine = world.machine(world.slot(0));
-  RepairActions asked, actions;
-  machine.on_view(world.view(), kNow, &asked);
-  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
-    const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
-    machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow + later, &actions);
-  }
-  return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
+  return exchanges_at(kNow, &machine, world, refilling) ||
+         exchanges_at(kNow + later, &machine, world, refilling);
 }
 
 // After a start, the roots tell of a refill up to a second before the node lists it.
@@ -908,11 +911,14 @@ TEST(AntiEntropy, ARefillThatIsNotListedYetTakesNoFarSource) {
 TEST(AntiEntropy, ARefillThatIsNotListedYetWaitsForASuspectedVoter) {
   AntiEntropyWorld world;
   world.suspect(world.slot(2));
+  world.add_cp_keyspace(/*in_another_placement=*/true);
   EXPECT_TRUE(exchanges_after_roots(world, world.slot(0))) << "ap keys need no votes";
   world.add_cp_keyspace();
   EXPECT_FALSE(exchanges_after_roots(world, world.slot(0)));
   EXPECT_TRUE(exchanges_after_roots(world, world.slot(0), 3s));
   EXPECT_TRUE(exchanges_after_roots(world, 0)) << "a whole replica votes itself";
+  world.declare_dead(world.slot(2));
+  EXPECT_TRUE(exchanges_after_roots(world, world.slot(0)));
 }
 
 // Slot 0 refills a partition with cp keys. Of its two sources, slot 2 is suspected.
@@ -968,6 +974,13 @@ TEST_F(SuspectedVoterTest, ANewSuspicionHasItsOwnWait) {
   EXPECT_FALSE(has_begun());
 }
 
+TEST_F(SuspectedVoterTest, TheRefillDoesNotWaitForAVoterThatMakesNoMajority) {
+  world_.add_copy_at_fallback();  // Three of four slots are needed, and two are the own ones.
+  machine_.on_view(world_.view(), kNow, &actions_);
+  list_refill(kNow);
+  EXPECT_TRUE(has_begun());
+}
+
 TEST(AntiEntropy, ASuccessorWaitsOnlyForVotersThatItNeeds) {
   for (const bool are_two_suspected : {false, true}) {
     AntiEntropyWorld world;
@@ -989,13 +1002,36 @@ TEST(AntiEntropy, ASuccessorWaitsOnlyForVotersThatItNeeds) {
 
 TEST(AntiEntropy, ACopyWithoutItsOwnRepairIsRefilledByTheNearestMember) {
   AntiEntropyWorld world;
-  const uint8_t no_repair = 0xf & ~(1u << static_cast<int>(DaemonKind::repair));
-  world.set_daemons(world.slot(1), no_repair);
+  world.set_daemons(world.slot(1), kWithoutRepair);
+  EXPECT_FALSE(exchanges_after_roots(world, world.slot(1), 2900ms)) << "it may be about to start";
   EXPECT_TRUE(exchanges_after_roots(world, world.slot(1), 3s));
   world.set_dc(world.slot(0), "far");
   EXPECT_FALSE(exchanges_after_roots(world, world.slot(1), 3s));
-  world.set_daemons(world.slot(2), no_repair);
+  world.set_daemons(world.slot(2), kWithoutRepair);
   EXPECT_TRUE(exchanges_after_roots(world, world.slot(1), 3s));
+}
+
+TEST(AntiEntropy, ARepairThatKeepsCrashingIsAwaitedOnce) {
+  AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  for (const Duration later : {0s, 1s, 2s, 3s}) {
+    world.set_daemons(world.slot(1), 0xf);
+    EXPECT_FALSE(exchanges_at(kNow + later, &machine, world, world.slot(1)));
+    world.set_daemons(world.slot(1), kWithoutRepair);
+    EXPECT_EQ(exchanges_at(kNow + later, &machine, world, world.slot(1)), later == 3s);
+  }
+}
+
+TEST(AntiEntropy, EachRefillWaitsForItsOwnRepair) {
+  AntiEntropyWorld world;
+  world.set_daemons(world.slot(1), kWithoutRepair);
+  AntiEntropy machine = world.machine(world.slot(0));
+  EXPECT_FALSE(exchanges_at(kNow, &machine, world, world.slot(1)));
+  RepairActions actions;
+  machine.compare_now(kNow + 1s, &actions);
+  world.answer_equal_roots(&machine, kNow + 1s, &actions);
+  EXPECT_FALSE(exchanges_at(kNow + 4s, &machine, world, world.slot(1)));
+  EXPECT_TRUE(exchanges_at(kNow + 7s, &machine, world, world.slot(1)));
 }
 
 }  // namespace
