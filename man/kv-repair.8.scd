@@ -35,9 +35,10 @@ in the network.
 Any other replica that lacks many keys gets a *stream* of the missing ap records, which runs for a fifth of the time while clients
 are active.
 
-Beside a cp keyspace, a copy waits up to three seconds for a suspected member that is needed for a majority. A member that has
-lost data gets three seconds to start its kv-repair. If that is down later, the other members send the records one by one, which is
-slower. A join waits for the new member's kv-repair.
+If a partition can hold cp keys, its copy waits up to three seconds for a suspected member that is needed for a majority.
+
+A join or refill ends only while the member's own kv-repair runs. When the other members see a refill, they wait three seconds for
+that kv-repair. After that, while it is down, they send the records one by one, which is slower.
 
 ## The end of a refill
 
