@@ -110,6 +110,8 @@ runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
 runs += [['full-fetches', 12, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
 # A link loses packets, but never stalls for long.
 runs += [['lossy-purges', 10, 1, 1, 1, ['--world', 'impairments']]]
+# Every message of a transaction but the client's request may arrive twice.
+runs += [['repeated-intents', 1, 40, 400, 1, ['--world', 'intents', '--only', 'duplication']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

@@ -114,6 +114,11 @@ struct RepeatWitness {
   void on(msg::Mint&& mint) const { history.saw_sent_twice(mint.key.view(), mint.put); }
 };
 
+struct TransactionFinder {
+  bool& has_found;
+  void on(msg::ClientTxn&& /*txn*/) const { has_found = true; }
+};
+
 SimCluster::SimCluster(const SimClusterOptions& options)
     : options_(options),
       random_(options.seed),
@@ -127,6 +132,13 @@ SimCluster::SimCluster(const SimClusterOptions& options)
   network_.observe_arrivals(
       [this](SimHost from, SimHost to, const Frame& frame) { observe_arrival(from, to, frame); });
   network_.observe_repeats([this](const Frame& frame) { show(frame, RepeatWitness{history_}); });
+  // A transaction that arrives twice runs twice (kv-protocol(7)). Only its client can cause that,
+  // because no connection repeats a frame.
+  network_.limit_repeats([](const Frame& frame) {
+    bool has_transaction = false;
+    show(frame, TransactionFinder{has_transaction});
+    return !has_transaction;
+  });
   make_members(options);
 }
 

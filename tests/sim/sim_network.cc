@@ -224,7 +224,7 @@ void SimNetwork::carry(SimProcess& from, uint64_t to_process, const Frame& frame
     return;
   }
   carry_once(from.id_, to_process, frame);
-  if (!local && random_.chance(faults_.duplicate)) {
+  if (!local && random_.chance(faults_.duplicate) && (!may_repeat_ || may_repeat_(frame))) {
     ++counters_.duplicated;
     if (repeat_observer_) repeat_observer_(frame);
     carry_once(from.id_, to_process, frame);

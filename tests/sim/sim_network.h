@@ -175,6 +175,10 @@ class SimNetwork {
   void observe_repeats(std::function<void(const Frame&)> observer) {
     repeat_observer_ = std::move(observer);
   }
+  /// Only frames for which this returns true are delivered twice.
+  void limit_repeats(std::function<bool(const Frame&)> may_repeat) {
+    may_repeat_ = std::move(may_repeat);
+  }
 
   struct Counters {
     uint64_t sent = 0, lost = 0, duplicated = 0, cut = 0, straggled = 0;
@@ -219,6 +223,7 @@ class SimNetwork {
   uint64_t next_process_ = 1;
   std::function<void(SimHost, SimHost, const Frame&)> observer_, arrival_observer_;
   std::function<void(const Frame&)> repeat_observer_;
+  std::function<bool(const Frame&)> may_repeat_;
   Counters counters_;
 };
 
