@@ -1,6 +1,9 @@
 // One interface to whatever carries frames: `net` (plain sockets within a host, libzmq beyond it)
-// and the simulator's network. Frames may be lost, repeated, reordered or late: whoever sends keeps
-// its own deadlines. A frame that arrives is whole and unchanged.
+// and the simulator's network. Frames may be lost, reordered or late: whoever sends keeps its own
+// deadlines. A frame that arrives is whole and unchanged.
+//
+// A transport must not deliver a frame twice, because a ClientTxn that changes keys would then be
+// applied twice. Senders may resend other messages, so the simulator repeats those.
 //
 // All calls are made on the loop's thread.
 #pragma once

@@ -110,8 +110,10 @@ runs += [['full-polls', 41, 1, 1, 10, ['--world', 'backups']]]
 runs += [['full-fetches', 12, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
 # A link loses packets, but never stalls for long.
 runs += [['lossy-purges', 10, 1, 1, 1, ['--world', 'impairments']]]
-# Every message of a transaction but the client's request may arrive twice.
+# Every message of a transaction but a client's request for changes may arrive twice.
 runs += [['repeated-intents', 1, 40, 400, 1, ['--world', 'intents', '--only', 'duplication']]]
+# The kv-repair of a refilling member stays down for longer than the others wait for it.
+runs += [['refills-without-repair', 11, 6, 40, 10, ['--world', 'mishaps', '--only', 'wipe,daemon_kill']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

@@ -9,6 +9,7 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/command/report_path.h"
 #include "libkv/node/formats/key_layout.h"
+#include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
 #include "libkv/ring/shortage.h"
@@ -114,9 +115,10 @@ struct RepeatWitness {
   void on(msg::Mint&& mint) const { history.saw_sent_twice(mint.key.view(), mint.put); }
 };
 
+/// Finds a transaction that changes keys. Clients do resend the others.
 struct TransactionFinder {
   bool& has_found;
-  void on(msg::ClientTxn&& /*txn*/) const { has_found = true; }
+  void on(msg::ClientTxn&& txn) const { has_found = has_found || changes_keys(txn); }
 };
 
 SimCluster::SimCluster(const SimClusterOptions& options)
