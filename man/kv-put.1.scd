@@ -120,15 +120,20 @@ records time out when many large values suddenly follow small ones.
 	Write the failed records of a stream to _FILE_ as JSON Lines, which *kv-put --jsonl* can retry. Each has _record_ (the line
 	number, or with *-0* the record number, from 1), _reason_, and its key, value, context, ttl and expiry. A malformed record
 	is in _raw_ or _raw\_b64_; _cut_ is true if only its start was saved. Correct those in the input, and load them from
-	there.
+	there, without the old *--resume* file.
 
 	Give a retry another _FILE_, but otherwise the same options, above all *--keyspace*, *--sibling* and any condition. Leave out
 	only *--resume*, and those for the input's format, columns and key prefix. A retry is a new put: its ttl starts again, and it
 	may replace later values, also those from the same input. If keys repeat, load the input again instead.
 
-	_FILE_ must be a regular file other than the input, even if that comes through a pipe. It is overwritten, but a resumed run
-	appends to it. The command exits 2 if it detects that _FILE_ is the input. Through a pipe it cannot always detect this. It
-	then empties _FILE_, and the records that are not yet stored may be lost.
+	_FILE_ must be a regular file other than stdin and the files of *--resume*. It is overwritten, but a resumed run appends to
+	it, so it may then list records that have since been stored.
+
+	Do not pipe _FILE_ into the command that overwrites it: if the pipeline opens it late, it finds no records. Because _FILE_
+	may hold their only copy, a command whose stdin is a pipe saves them first, and names the copy in a warning. The copy of
+	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
+	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run. If a process is seen in
+	the middle of _FILE_, a new file takes its place, so that the process can read the old one to its end.
 
 ; include resume
 

@@ -12,6 +12,7 @@ room_sources += files(
   'bench/zipfian.cc',
   'bulk/key_scan.cc',
   'bulk/merged_scan.cc',
+  'bulk/rejects_file.cc',
   'bulk/resume_file.cc',
   'bulk/unordered_scan.cc',
   'context_file.cc',

@@ -710,6 +710,7 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   use_shared_cluster 1 --partitions 8
   printf '{"key":"k","value":"v"}\n' >bad
   assert_exit 2 kv-put --jsonl --rejects bad <bad
+  assert_exit 2 kv-del --prefix k --yes --rejects bad <bad
   assert_equal "$(<bad)" '{"key":"k","value":"v"}'
   assert_exit 0 kv-put --jsonl --rejects other <bad
 }
@@ -720,74 +721,55 @@ start_producer() {
   await 30 read -r -t 0 -u 7
 }
 
-@test "a rejects file that the pipeline is still reading is not emptied" {
+@test "a pipeline that is still reading the rejects file gets all of its records" {
   use_shared_cluster 1 --partitions 8
   # The file is far larger than the pipes' buffers, so most of it is unread when the command begins.
-  jq -nc 'range(5000) | {key: "k\(.)", value: ("v" * 1500)}' >original
+  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' >original
+  local producer
+  for producer in 'cat bad' 'cat bad | grep k | jq -c .' 'cat <(cat bad)' 'cat <&9'; do
+    cp original bad
+    chmod 640 bad
+    exec 9<bad
+    start_producer "$producer"
+    assert_exit 0 kv-put --jsonl --rejects bad <&7
+    exec 7<&- 9<&-
+    grep -q 'read 2000, stored 2000' err
+    assert_equal "$(stat -c '%s %a' bad)" '0 640'
+    cmp original .bad.old-*
+    rm .bad.old-*
+  done
+
+  # A resumed run appends, but is not fed its own rejects.
   cp original bad
-  start_producer 'cat bad'
-  assert_exit 2 kv-put --jsonl --rejects bad <&7
-  assert_message 'the rejects file is the input'
   echo 1 >position
   start_producer 'cat bad'
-  assert_exit 2 kv-put --jsonl --rejects bad --resume position <&7
-  assert_message 'the rejects file is the input'
-  start_producer 'cat bad | grep k | jq -c .'
-  assert_exit 2 kv-del --jsonl --rejects bad <&7
-  assert_message 'the rejects file is the input'
-  cmp original bad
-  assert_equal "$(kv-scan --keys)" ''
-
-  # That pipeline is still reading, but does not feed this command. The producer here holds the file open without
-  # reading it, as under flock(1).
-  exec 8<&7
-  start_producer 'exec 9<bad; cat original'
-  assert_exit 0 kv-put --jsonl --rejects bad <&7
-  exec 7<&- 8<&-
-  assert_equal "$(<bad)" ''
-  assert_equal "$(kv-scan --keys | wc -l)" 5000
-
-  # The script itself has read a part of the file, and all its commands inherit the descriptor.
-  printf 'first\nsecond\n' >bad
-  exec 9<bad
-  read -r -u 9
-  assert_exit 0 kv-put --jsonl --rejects bad < <(cat original)
-  exec 9<&-
-}
-
-@test "a rejects file that is read through an inherited descriptor is not emptied" {
-  use_shared_cluster 1 --partitions 8
-  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
-  exec 9<bad
-  start_producer 'cat <&9'
-  assert_exit 2 kv-put --jsonl --rejects bad <&7
-  assert_message 'the rejects file is the input'
-  exec 7<&- 9<&-
-  cmp original bad
-}
-
-@test "a rejects file that the command has open under the producer's descriptor number is not emptied" {
-  use_shared_cluster 1 --partitions 8
-  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
-  # shellcheck disable=SC2016 # The producer's shell expands the variable.
-  start_producer 'exec 9<bad; while read -r -u 9 line; do echo "$line"; done'
-  assert_exit 2 kv-put --jsonl --rejects bad <&7 9<bad
-  assert_message 'the rejects file is the input'
+  assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad --resume position <&7
   exec 7<&-
-  cmp original bad
+  assert_equal "$(wc -l <bad)" 3999
+  head -n 2000 bad | cmp - original
 }
 
-@test "a rejects file that feeds a named pipe is not emptied" {
+@test "a key is not cut short if the rejects file feeds a socket" {
   use_shared_cluster 1 --partitions 8
-  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
-  mkfifo feed
-  cat bad >feed 3>&- &
-  exec 7<feed
-  await 30 read -r -t 0 -u 7
-  assert_exit 2 kv-put --jsonl --rejects bad <&7
-  assert_message 'the rejects file is the input'
-  exec 7<&-
-  cmp original bad
+  seq -f 'user:%09g' 100000 >bad
+  assert_exit 0 python3 -c '
+import socket, subprocess, sys
+ours, theirs = socket.socketpair()
+subprocess.Popen(["cat", "bad"], stdout=theirs)
+theirs.close()
+ours.recv(1, socket.MSG_PEEK)
+sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
+  grep -q 'read 100000, deleted 100000' err
+}
+
+@test "a process that follows or locks the rejects file sees the new rejects" {
+  use_shared_cluster 1 --partitions 8
+  echo earlier >bad
+  exec 8<bad 9<bad
+  read -r -u 8
+  assert_exit 2 kv-put --tsv --rejects bad < <(echo 'no tab')
+  assert_equal "$(jq -r .raw <&9)" 'no tab'
+  exec 8<&- 9<&-
 }
 
 @test "the rejects of an earlier run are removed although the input is idle" {
@@ -795,6 +777,101 @@ start_producer() {
   echo earlier >bad
   assert_exit 0 kv-put --tsv --rejects bad < <(await 30 test ! -s bad && printf 'k\tv\n')
   assert_equal "$(kv-get k)" v
+}
+
+@test "the records of a rejects file are kept if the pipeline reads it too late" {
+  use_shared_cluster 1 --partitions 8
+  jq -nc 'range(200) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
+  assert_exit 0 kv-put --jsonl --rejects bad < <(echo '{"key":"new","value":"v"}' && await 30 test ! -s bad && cat bad)
+  local copy
+  copy=$(echo .bad.old-*)
+  grep -qF "now in $(pwd -P)/$copy:" err
+  assert_equal "$(stat -c %a "$copy")" 600
+
+  # Each run makes its own copy. A link and a descriptor name the same file.
+  ln -s bad link
+  echo second >bad
+  assert_exit 0 kv-del - --rejects link < <(echo new)
+  echo third >bad
+  assert_exit 0 kv-del --prefix new --yes --rejects /dev/fd/9 9>>bad < <(true)
+  cmp original "$copy"
+  rm "$copy"
+  assert_equal "$(sort .bad.old-*)" $'second\nthird'
+}
+
+@test "the records of a rejects file that was read whole outlast a kill" {
+  use_shared_cluster 1 --partitions 8
+  echo '{"key":"k","value":"v"}' | tee original >bad
+  mkfifo feed
+  exec 7<>feed
+  cat bad >&7
+  kv-put --jsonl --rejects bad <&7 2>err 3>&- &
+  await 30 test ! -s bad
+  kill -KILL $!
+  wait $! || true
+  exec 7<&-
+  cmp original .bad.old-*
+}
+
+@test "a rejects file is not copied if the input cannot come from it" {
+  use_shared_cluster 1 --partitions 8
+  printf 'k\tv\n' >pairs
+  echo earlier >bad
+  assert_exit 0 kv-put --tsv --rejects bad <pairs
+  assert_exit 0 kv-put --tsv --rejects bad --resume position < <(cat pairs)
+  echo earlier >bad
+  assert_exit 0 kv-put --tsv --rejects bad --resume position < <(cat pairs)
+  assert_equal "$(<bad)" earlier
+  assert_equal "$(find . -name '.bad.*')" ''
+}
+
+@test "a rejects file that cannot be copied is not emptied" {
+  use_shared_cluster 1 --partitions 8
+  seq 10000 | tee original >bad
+  mkdir spare
+  TMPDIR=$PWD/spare assert_exit 8 bash -c 'trap "" XFSZ; ulimit -f 8; kv-put --tsv --rejects bad' < <(printf 'k\tv\n')
+  assert_message 'cannot save its earlier records'
+  cmp original bad
+  assert_equal "$(find . -name '.bad.*' -o -name 'kv-rejects.*')" ''
+  assert_exit 1 kv-get k
+
+  # This name is too long for a copy beside it.
+  local long
+  long=$(printf '%0250d' 0)
+  mv bad "$long"
+  TMPDIR=$PWD/spare assert_exit 0 kv-put --tsv --rejects "$long" < <(printf 'k\tv\n')
+  grep -qF "now in $PWD/spare/kv-rejects." err
+  cmp original spare/*
+}
+
+@test "the files of --resume are not the rejects file, nor another command's" {
+  use_shared_cluster 1 --partitions 8
+  echo '{"key":"k","value":"v"}' >records
+  local name
+  for name in position ./position.sum position.new "$PWD/position.sum.new"; do
+    assert_exit 2 kv-put --jsonl --resume position --rejects "$name" <records
+    assert_message '--resume writes this file'
+  done
+  assert_exit 0 kv-put --jsonl --resume position <records
+  assert_exit 2 kv-del --jsonl --resume position <records
+  assert_message 'belongs to a job of kv-put'
+  # Earlier releases saved no command.
+  sed -i 's/ kv-put$//' position.sum
+  assert_exit 0 kv-put --jsonl --resume position <records
+  grep -q 'skipped 1' err
+}
+
+@test "--resume saves the position while the input is idle" {
+  use_shared_cluster 1 --partitions 8
+  assert_exit 0 kv-put --tsv --resume position < <(seq -f $'k%g\tv' 100 && await 30 grep -sqx 100 position && printf 'last\tv\n')
+  assert_equal "$(<position)" 101
+}
+
+@test "kv-del warns if it takes rejected records for keys" {
+  use_shared_cluster 1 --partitions 8
+  assert_exit 2 kv-del - --keyspace "$KV_KEYSPACE-late" --rejects bad <<<k
+  assert_exit 0 kv-del - <bad
+  grep -q 'use --jsonl to retry' err
 }
 
 @test "a retry of rejects keeps --ttl, and never stores the reasons as values" {

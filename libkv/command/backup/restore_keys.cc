@@ -111,7 +111,7 @@ class Restore {
     gets_.finish();
     puts_.finish();
     progress_.clear();
-    if (resume_) note(resume_->finish());
+    if (resume_) note(resume_->save());
     if (read && !lacks_keyspace_) read = check_keyspace_is_the_same();
     if (!read) tell_end(read.error());
     if (read && resume_ && figures_.read < resume_->settled()) tell_short_input();
@@ -127,7 +127,8 @@ class Restore {
     if (!options_.resume) return {};
     PosixFileSystem files;
     KV_ASSIGN(is_resumed_, files.exists(*options_.resume));
-    KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace));
+    KV_ASSIGN(resume_,
+              ResumeFile::open(*options_.resume, session_.settings().keyspace, "kv-restore"));
     return {};
   }
 

@@ -5,12 +5,6 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
-#include <set>
-#include <vector>
-
-#include <fcntl.h>
-#include <poll.h>
-#include <sys/stat.h>
 
 #include "libkv/base/hash.h"
 #include "libkv/base/posix_environment.h"
@@ -19,8 +13,6 @@
 namespace kv {
 
 namespace {
-
-namespace fs = std::filesystem;
 
 Status replace_file(const std::string& path, const std::string& text) {
   PosixFileSystem files;
@@ -34,76 +26,30 @@ Status replace_file(const std::string& path, const std::string& text) {
   return files.rename(temporary, path);
 }
 
-bool is_same_file(const struct stat& a, const struct stat& b) {
-  return a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
-/// Lists a directory of /proc, which may vanish meanwhile.
-std::vector<fs::path> proc_entries(const fs::path& directory) {
-  std::vector<fs::path> paths;
-  std::error_code error;
-  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    paths.push_back(entry->path());
-  return paths;
-}
-
-/// Returns the names of the descriptors from which the process has read some of `file`, but not
-/// all.
-std::set<fs::path> reading_descriptors(const fs::path& process, const struct stat& file) {
-  std::set<fs::path> names;
-  for (const fs::path& descriptor : proc_entries(process / "fd")) {
-    struct stat opened;
-    if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
-    // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
-    std::ifstream info(process / "fdinfo" / descriptor.filename());
-    std::string label;
-    off_t position = 0;
-    int flags = 0;
-    info >> label >> position >> label >> std::oct >> flags;
-    if (info && (flags & O_ACCMODE) == O_RDONLY && position > 0 && position < file.st_size)
-      names.insert(descriptor.filename());
-  }
-  return names;
-}
-
-/// Returns true if an earlier command of this pipeline is seen reading `file`, as in
-/// `cat FILE | kv-put --rejects FILE`. That command may need a moment to open the file. The wait
-/// for it is short, so that a run with an idle input does not show an earlier run's rejects.
-bool feeds_stdin(const struct stat& file) {
-  // The whole pipeline has inherited these descriptors from its shell, so they prove nothing.
-  const std::set<fs::path> inherited = reading_descriptors("/proc/self", file);
-  pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
-  ::poll(&input, 1, 500);
-
-  const std::vector<fs::path> processes = proc_entries("/proc");
-  std::error_code error;
-  std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
-  for (size_t i = 0; i < pipes.size(); ++i) {
-    if (pipes[i].empty()) continue;
-    for (const fs::path& process : processes) {
-      if (fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
-      if (!std::ranges::includes(inherited, reading_descriptors(process, file))) return true;
-      if (!fs::is_fifo(process / "fd/0", error)) continue;
-      fs::path earlier = fs::read_symlink(process / "fd/0", error);
-      if (std::ranges::find(pipes, earlier) == pipes.end()) pipes.push_back(std::move(earlier));
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path,
-                                                     const std::string& keyspace) {
-  std::unique_ptr<ResumeFile> resume(new ResumeFile(path));
+                                                     const std::string& keyspace,
+                                                     std::string command) {
+  std::unique_ptr<ResumeFile> resume(new ResumeFile(path, std::move(command)));
   resume->read_.hash = hash64(keyspace);
   PosixFileSystem files;
   KV_ASSIGN(const bool exists, files.exists(path));
   if (exists) KV_TRY(resume->read());
   // What cannot be written is told before anything is stored.
-  KV_TRY(resume->write());
+  KV_TRY(resume->save());
   return resume;
+}
+
+bool ResumeFile::uses(const std::string& path, const std::string& other) {
+  const auto resolved = [](const std::string& name) {
+    std::error_code error;
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(name, error), error);
+  };
+  const std::filesystem::path wanted = resolved(other);
+  return !wanted.empty() &&
+         std::ranges::any_of(std::array{"", ".new", ".sum", ".sum.new"},
+                             [&](const char* suffix) { return resolved(path + suffix) == wanted; });
 }
 
 Status ResumeFile::read() {
@@ -117,15 +63,18 @@ Status ResumeFile::read() {
   if (!whole)
     return fail(ErrorKind::invalid, path_ + ": not a file that --resume wrote; nothing was done");
   count_ = at_start_;
-  read_sum();
-  return {};
+  return read_sum();
 }
 
-/// Older versions wrote no sum, and a user may have lowered the count.
-void ResumeFile::read_sum() {
+/// Older versions wrote no sum or no command, and a user may have lowered the count.
+Status ResumeFile::read_sum() {
   Sum sum;
   std::ifstream file(path_ + ".sum");
   if (file >> sum.records >> sum.hash && sum.records <= at_start_) settled_ = sum;
+  std::string command;
+  if (at_start_ == 0 || !(file >> command) || command == command_) return {};
+  return fail(ErrorKind::invalid, path_ + ": belongs to a job of " + command +
+                                      ", and nothing was done: remove it to start a new job");
 }
 
 Status ResumeFile::note_read(uint64_t hash) {
@@ -146,45 +95,14 @@ Status ResumeFile::settle_one(Instant now) {
   }
   if (now < next_write_) return {};
   next_write_ = now + 1s;
-  return write();
+  return save();
 }
 
-Status ResumeFile::finish() {
-  return write();
-}
-
-Status ResumeFile::write() {
+Status ResumeFile::save() {
+  saved_ = count_;
   KV_TRY(replace_file(path_, std::to_string(count_) + "\n"));
   return replace_file(path_ + ".sum", std::to_string(settled_.records) + " " +
-                                          std::to_string(settled_.hash) + "\n");
-}
-
-Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, bool append) {
-  struct stat input, rejects;
-  const bool exists = ::stat(path.c_str(), &rejects) == 0;
-  if (exists && !S_ISREG(rejects.st_mode))
-    return fail(ErrorKind::invalid, path + ": is not a regular file, which --rejects needs");
-  const bool may_be_input = exists && ::fstat(0, &input) == 0;
-  const bool may_be_piped = may_be_input && S_ISFIFO(input.st_mode) && rejects.st_size > 0;
-  if ((may_be_input && is_same_file(input, rejects)) || (may_be_piped && feeds_stdin(rejects)))
-    return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
-  PosixFileSystem files;
-  auto file = files.open(path, OpenMode::write);
-  if (!file) return fail(local_failure(file.error()));
-  if (!append) KV_TRY((*file)->truncate(0));
-  KV_ASSIGN(const uint64_t size, (*file)->size());
-  return std::unique_ptr<RejectsFile>(new RejectsFile(path, std::move(*file), size));
-}
-
-Status RejectsFile::write(const std::string& line) {
-  const std::string whole = line.ends_with('\n') ? line : line + "\n";
-  KV_TRY(file_->write_at(offset_, whole));
-  offset_ += whole.size();
-  return {};
-}
-
-Status RejectsFile::finish() {
-  return file_->sync();
+                                          std::to_string(settled_.hash) + " " + command_ + "\n");
 }
 
 }  // namespace kv

@@ -1,4 +1,4 @@
-// The two files that a bulk command keeps beside its input: what was rejected, and how far it came.
+// The file in which a bulk command saves its position in the input.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 
-#include "libkv/base/environment.h"
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
 
@@ -17,56 +16,43 @@ namespace kv {
 /// rejected). Replaced whole by rename, about once a second, so that an interrupted run can be
 /// taken up again; records settled since are then done twice, which is harmless.
 ///
-/// FILE.sum has a count and a hash of the keyspace and of that many records, by which another job
-/// is recognised. It is written after FILE, so its count is never the higher one.
+/// FILE.sum has a count, a hash of the keyspace and of that many records, and the command's name,
+/// by which another job is recognised. It is written after FILE, so its count is never the higher
+/// one.
 class ResumeFile {
  public:
   /// A missing file means none. Writes it, so that one that cannot be written is an error here.
-  /// Errors: invalid (not such a file), io.
+  /// Errors: invalid (not such a file, or another command's), io.
   static Result<std::unique_ptr<ResumeFile>> open(const std::string& path,
-                                                  const std::string& keyspace);
+                                                  const std::string& keyspace, std::string command);
+  /// Returns true if a resume file at `path` writes or replaces the file `other`.
+  static bool uses(const std::string& path, const std::string& other);
 
   uint64_t settled() const { return at_start_; }
   /// Call it for each record of the input, skipped or not, with a hash of the record.
   /// Errors: invalid (the skipped records are not those that were settled).
   Status note_read(uint64_t hash);
   Status settle_one(Instant now);
-  /// Writes the final number.
-  Status finish();
+  bool is_unsaved() const { return count_ != saved_; }
+  /// Writes the number now.
+  Status save();
 
  private:
-  explicit ResumeFile(std::string path) : path_(std::move(path)) {}
+  ResumeFile(std::string path, std::string command)
+      : path_(std::move(path)), command_(std::move(command)) {}
   struct Sum {
     uint64_t records = 0, hash = 0;
   };
   Status read();
-  void read_sum();
-  Status write();
+  Status read_sum();
 
-  const std::string path_;
+  const std::string path_, command_;
   uint64_t at_start_ = 0;
-  uint64_t count_ = 0;
+  uint64_t count_ = 0, saved_ = 0;
   Instant next_write_{};
   Sum read_;
   Sum settled_;                     ///< As FILE.sum has it, or is to have it.
   std::deque<uint64_t> unsettled_;  ///< The hash after each record that is read and not settled.
-};
-
-/// `--rejects FILE`: one JSON object a line.
-class RejectsFile {
- public:
-  /// Emptied first, or (`append`) continued.
-  static Result<std::unique_ptr<RejectsFile>> open(const std::string& path, bool append);
-  Status write(const std::string& line);
-  Status finish();
-
- private:
-  RejectsFile(std::string path, std::unique_ptr<File> file, uint64_t offset)
-      : path_(std::move(path)), file_(std::move(file)), offset_(offset) {}
-
-  const std::string path_;
-  std::unique_ptr<File> file_;
-  uint64_t offset_;
 };
 
 }  // namespace kv

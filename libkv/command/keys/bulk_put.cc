@@ -5,11 +5,14 @@
 #include <unordered_set>
 #include <utility>
 
+#include <poll.h>
+
 #include "libkv/base/hash.h"
 #include "libkv/base/shared_copies.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
+#include "libkv/command/bulk/rejects_file.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/outcome.h"
@@ -50,15 +53,21 @@ class BulkPut {
 
   Result<BulkPutFigures> run() {
     figures_.deletes = options_.tombstones;
+    if (options_.resume && options_.rejects &&
+        ResumeFile::uses(*options_.resume, *options_.rejects))
+      return fail(ErrorKind::invalid,
+                  *options_.rejects + ": --resume writes this file: choose another rejects file");
     if (options_.resume) {
-      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace));
+      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace,
+                                          options_.tombstones ? "kv-del" : "kv-put"));
     }
     if (options_.rejects) {
-      KV_ASSIGN(rejects_, RejectsFile::open(*options_.rejects, resume_ && resume_->settled() > 0));
+      const bool append = resume_ && resume_->settled() > 0;
+      KV_ASSIGN(rejects_, RejectsFile::open(*options_.rejects, append, messages_));
     }
     const Status read = read_all();
     window_.finish();
-    if (resume_) KV_TRY(resume_->finish());
+    if (resume_) KV_TRY(resume_->save());
     if (rejects_) KV_TRY(rejects_->finish());
     if (!read && figures_.read == 0) return fail(read.error());
     if (!read) figures_.code = combine(figures_.code, tell_failure(messages_, read.error()));
@@ -67,7 +76,13 @@ class BulkPut {
     return figures_;
   }
 
-  void work_until_readable(int input) { window_.work_until_readable(input); }
+  void work_until_readable(int input) {
+    window_.work_until_readable(input);
+    if (!resume_ || !resume_->is_unsaved()) return;
+    // The input may stay idle for long, and then no further record would save the position.
+    pollfd wanted{.fd = input, .events = POLLIN, .revents = 0};
+    if (::poll(&wanted, 1, 1000) == 0) note(resume_->save());
+  }
 
  private:
   Status read_all() {
@@ -136,12 +151,16 @@ class BulkPut {
   }
 
   void warn_if_pair(BytesView key) {
-    if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key")) return;
+    const bool is_reject = key.starts_with("{\"record\":");
+    if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key") && !is_reject) return;
     warns_of_pairs_ = false;
     progress_.clear();
     messages_.say(reader_.place_text(reader_.place()),
-                  "looks like a key with a value, but the whole line is used as the key: use "
-                  "kv-scan --keys to list only keys");
+                  is_reject
+                      ? "looks like a rejected record, but the whole line is used as the key: "
+                        "use --jsonl to retry a rejects file"
+                      : "looks like a key with a value, but the whole line is used as the key: use "
+                        "kv-scan --keys to list only keys");
   }
 
   void send(const KeyValue& record) {
