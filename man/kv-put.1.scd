@@ -132,8 +132,8 @@ records time out when many large values suddenly follow small ones.
 	Do not pipe _FILE_ into the command that overwrites it: if the pipeline opens it late, it finds no records. Because _FILE_
 	may hold their only copy, a command whose stdin is a pipe saves them first, and names the copy in a warning. The copy of
 	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
-	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run. If a process is seen in
-	the middle of _FILE_, a new file takes its place, so that the process can read the old one to its end.
+	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run. If the pipeline is seen
+	reading _FILE_, or _FILE_ holds other data than rejects, a new file takes its place where possible, so that readers are not cut off.
 
 ; include resume
 

@@ -724,9 +724,9 @@ start_producer() {
 @test "a pipeline that is still reading the rejects file gets all of its records" {
   use_shared_cluster 1 --partitions 8
   # The file is far larger than the pipes' buffers, so most of it is unread when the command begins.
-  jq -nc 'range(2000) | {key: "k\(.)", value: ("v" * 1500)}' >original
+  jq -nc 'range(2000) | {record: ., key: "k\(.)", value: ("v" * 1500)}' >original
   local producer
-  for producer in 'cat bad' 'cat bad | grep k | jq -c .' 'cat <(cat bad)' 'cat <&9'; do
+  for producer in 'cat bad' 'cat <>bad' 'cat bad | grep k | jq -c .' 'cat <(cat bad)' 'cat <&9'; do
     cp original bad
     chmod 640 bad
     exec 9<bad
@@ -747,6 +747,13 @@ start_producer() {
   exec 7<&-
   assert_equal "$(wc -l <bad)" 3999
   head -n 2000 bad | cmp - original
+
+  # This producer has read all of the file, and looks for more once the first reject is written.
+  head -n 1 original >bad
+  start_producer 'exec 9<bad; cat <&9; until grep -q reason bad; do sleep 0.05; done; cat <&9'
+  assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad <&7
+  exec 7<&-
+  assert_equal "$(wc -l <bad)" 1
 }
 
 @test "a key is not cut short if the rejects file feeds a socket" {
@@ -764,12 +771,20 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
 
 @test "a process that follows or locks the rejects file sees the new rejects" {
   use_shared_cluster 1 --partitions 8
-  echo earlier >bad
+  jq -nc 'range(2) | {record: .}' >bad
   exec 8<bad 9<bad
   read -r -u 8
   assert_exit 2 kv-put --tsv --rejects bad < <(echo 'no tab')
   assert_equal "$(jq -r .raw <&9)" 'no tab'
   exec 8<&- 9<&-
+}
+
+@test "--resume retries a record that did not fit into the rejects file" {
+  use_shared_cluster 1 --partitions 8
+  seq -f 'no tab %g' 200 >lines
+  assert_exit 8 bash -c 'trap "" XFSZ; ulimit -f 2; kv-put --tsv --rejects bad --resume position' <lines
+  assert_exit 2 kv-put --tsv --rejects bad --resume position <lines
+  jq -r .raw bad | cmp - lines
 }
 
 @test "the rejects of an earlier run are removed although the input is idle" {

@@ -1,8 +1,10 @@
 #include "libkv/command/bulk/rejects_file.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <vector>
 
 #include <fcntl.h>
@@ -33,25 +35,57 @@ std::vector<fs::path> proc_entries(const fs::path& directory) {
   return paths;
 }
 
-/// Returns true if a process is seen that has read some of `file`, but not all. One that follows
-/// the file for new rejects is at its end, and one that only locks it is at its start.
-bool is_being_read(const struct stat& file) {
-  for (const fs::path& process : proc_entries("/proc")) {
-    for (const fs::path& descriptor : proc_entries(process / "fd")) {
-      // See proc(5): the first lines are "pos:" in decimal and "flags:" in octal. They come before
-      // stat(2), which could wait for somebody else's network file system.
-      std::ifstream info(process / "fdinfo" / descriptor.filename());
-      std::string label;
-      off_t position = 0;
-      int flags = 0;
-      info >> label >> position >> label >> std::oct >> flags;
-      struct stat opened;
-      if (info && (flags & O_ACCMODE) == O_RDONLY && position > 0 && position < file.st_size &&
-          ::stat(descriptor.c_str(), &opened) == 0 && is_same_file(opened, file))
-        return true;
+/// Returns the names of the descriptors from which the process has read some of `file`.
+std::set<fs::path> reading_descriptors(const fs::path& process, const struct stat& file) {
+  std::set<fs::path> names;
+  for (const fs::path& descriptor : proc_entries(process / "fd")) {
+    struct stat opened;
+    if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
+    // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
+    std::ifstream info(process / "fdinfo" / descriptor.filename());
+    std::string label;
+    off_t position = 0;
+    int flags = 0;
+    info >> label >> position >> label >> std::oct >> flags;
+    if (info && (flags & O_ACCMODE) != O_WRONLY && position > 0)
+      names.insert(descriptor.filename());
+  }
+  return names;
+}
+
+/// Returns true if an earlier command of this pipeline is seen reading `file`.
+bool feeds_stdin(const struct stat& file) {
+  // The whole pipeline has inherited these descriptors from its shell, so they prove nothing.
+  const std::set<fs::path> inherited = reading_descriptors("/proc/self", file);
+  const std::vector<fs::path> processes = proc_entries("/proc");
+  std::error_code error;
+  std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
+  for (size_t i = 0; i < pipes.size(); ++i) {
+    if (pipes[i].empty()) continue;
+    for (const fs::path& process : processes) {
+      if (fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
+      if (!std::ranges::includes(inherited, reading_descriptors(process, file))) return true;
+      for (const fs::path& descriptor : proc_entries(process / "fd")) {
+        // The link's permissions show how the descriptor was opened.
+        const fs::perms mode = fs::symlink_status(descriptor, error).permissions();
+        if ((mode & fs::perms::owner_read) == fs::perms::none || !fs::is_fifo(descriptor, error))
+          continue;
+        fs::path earlier = fs::read_symlink(descriptor, error);
+        if (std::ranges::find(pipes, earlier) == pipes.end()) pipes.push_back(std::move(earlier));
+      }
     }
   }
   return false;
+}
+
+/// Such a path would go on naming the old file if that were replaced.
+bool names_descriptor(const std::string& path) {
+  return path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/");
+}
+
+bool holds_rejects(File& file) {
+  std::string start(kRejectStart.size(), '\0');
+  return file.read_at(0, start) && start == kRejectStart;
 }
 
 Status copy_contents(File& from, File& to) {
@@ -94,42 +128,40 @@ Result<std::string> save_copy(File& file, const fs::path& path) {
   return create_file(directory + "/kv-rejects.", &file);
 }
 
-/// Puts a new file at `path`, with a copy of `contents` unless that is null. The readers of the old
-/// file are then neither cut off within a record nor fed this run's rejects.
-Result<std::unique_ptr<File>> replace(const fs::path& path, const struct stat& old,
-                                      File* contents) {
-  KV_ASSIGN(const std::string fresh, create_file(prefix_beside(path), contents));
+/// Puts a new file at `path` if that is possible, with a copy of `contents` unless that is null.
+/// The readers of the old file are then neither cut off nor fed this run's rejects.
+Status try_to_replace(const fs::path& path, const struct stat& old, File* contents) {
+  const Result<std::string> fresh = create_file(prefix_beside(path), contents);
+  if (!fresh) return {};
   // Only root may keep another user's ownership. The group's rights are not for another group.
-  const bool has_group = ::chown(fresh.c_str(), old.st_uid, old.st_gid) == 0 ||
-                         ::chown(fresh.c_str(), ::geteuid(), old.st_gid) == 0;
-  ::chmod(fresh.c_str(), old.st_mode & (has_group ? 0777 : 0707));
+  const bool has_group = ::chown(fresh->c_str(), old.st_uid, old.st_gid) == 0 ||
+                         ::chown(fresh->c_str(), ::geteuid(), old.st_gid) == 0;
+  ::chmod(fresh->c_str(), old.st_mode & (has_group ? 0777 : 0707));
   PosixFileSystem files;
-  if (const Status renamed = files.rename(fresh, path); !renamed) {
-    ::unlink(fresh.c_str());
-    return fail(renamed.error());
-  }
-  KV_TRY(files.sync_directory(path.parent_path()));
-  return files.open(path, OpenMode::write);
+  if (files.rename(*fresh, path)) return files.sync_directory(path.parent_path());
+  ::unlink(fresh->c_str());
+  return {};
 }
 
-/// Prepares for writing to `*file` although it may feed stdin, and may replace `*file`. Returns the
-/// path of a copy of its records, or an empty string if the run will only `append`.
-Result<std::string> protect_input(const std::string& path, const struct stat& status, bool append,
-                                  std::unique_ptr<File>* file) {
-  // A reader may need a moment to begin. The wait for it is short, so that a run with an idle
-  // input does not show an earlier run's rejects.
+/// Prepares for writing to the file at `path` although it may feed stdin. Returns the path of a
+/// copy of its records, or an empty string if the run will only `append`.
+Result<std::string> protect_input(const std::string& path, const struct stat& status, bool append) {
+  // A reader may need a moment to begin. The wait for it is short, because a process that watches
+  // the file should see it emptied before the first record arrives.
   pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
-  ::poll(&input, 1, 500);
+  ::poll(&input, 1, 100);
+  KV_ASSIGN(const std::unique_ptr<File> file, PosixFileSystem().open(path, OpenMode::read));
   std::error_code error;
   const fs::path real = fs::canonical(path, error);
   std::string copy;
   if (!append) {
-    KV_ASSIGN(copy, save_copy(**file, real));
+    KV_ASSIGN(copy, save_copy(*file, real));
   }
-  if (!is_being_read(status)) return copy;
-  auto fresh = replace(real, status, append ? file->get() : nullptr);
-  if (!fresh) return fail(fresh.error());
-  *file = std::move(*fresh);
+  // An unseen reader may be cut off within a line. Part of a rejected record is malformed, but part
+  // of another line may be a valid key or value.
+  const bool may_cut_data = !append && !holds_rejects(*file);
+  if (!error && !names_descriptor(path) && (may_cut_data || feeds_stdin(status)))
+    KV_TRY(try_to_replace(real, status, append ? file.get() : nullptr));
   return copy;
 }
 
@@ -144,15 +176,18 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   const bool may_be_input = exists && ::fstat(0, &input) == 0;
   if (may_be_input && is_same_file(input, rejects))
     return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
+  // A file that may not be written is not replaced either.
   auto file = PosixFileSystem().open(path, OpenMode::write);
-  if (!file) return fail(local_failure(file.error()));
-
   Result<std::string> copy = std::string();
-  if (may_be_input && (S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)) && rejects.st_size > 0)
-    copy = protect_input(path, rejects, append, &*file);
-  if (!copy)
-    return fail(ErrorKind::io, path + ": cannot save its earlier records (" + copy.error().what +
-                                   "): choose another rejects file");
+  if (file && may_be_input && (S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)) &&
+      rejects.st_size > 0) {
+    copy = protect_input(path, rejects, append);
+    if (!copy)
+      return fail(ErrorKind::io, path + ": cannot save its earlier records (" + copy.error().what +
+                                     "): choose another rejects file");
+    file = PosixFileSystem().open(path, OpenMode::write);
+  }
+  if (!file) return fail(local_failure(file.error()));
   if (!append) KV_TRY((*file)->truncate(0));
   if (!copy->empty())
     messages.say("warning: " + path + " is overwritten, and its earlier records are now in " +
@@ -164,7 +199,11 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
 
 Status RejectsFile::write(const std::string& line) {
   const std::string whole = line.ends_with('\n') ? line : line + "\n";
-  KV_TRY(file_->write_at(offset_, whole));
+  if (Status written = file_->write_at(offset_, whole); !written) {
+    // A resumed run must not append to part of a line.
+    static_cast<void>(file_->truncate(offset_));
+    return written;
+  }
   offset_ += whole.size();
   return {};
 }

@@ -11,6 +11,9 @@
 
 namespace kv {
 
+/// Each line of a rejects file begins with this.
+constexpr BytesView kRejectStart = "{\"record\":";
+
 /// `--rejects FILE`: one JSON object a line.
 ///
 /// The file may hold the only copy of its records, and a retry may feed them to stdin through a

@@ -151,7 +151,7 @@ class BulkPut {
   }
 
   void warn_if_pair(BytesView key) {
-    const bool is_reject = key.starts_with("{\"record\":");
+    const bool is_reject = key.starts_with(kRejectStart);
     if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key") && !is_reject) return;
     warns_of_pairs_ = false;
     progress_.clear();
@@ -234,7 +234,10 @@ class BulkPut {
 
   void keep(const std::string& line) {
     if (!rejects_) return;
-    if (const Status status = rejects_->write(line); !status) note(status);
+    const Status written = rejects_->write(line);
+    note(written);
+    // The record is neither stored nor saved, so --resume must retry it.
+    if (!written) is_stuck_ = true;
   }
 
   void reject(const std::string& where, const std::string& reason, ExitCode code) {
