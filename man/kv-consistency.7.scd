@@ -79,7 +79,8 @@ A fallback counts towards R or W only if the coordinator has *given up* so many 
 same goes for a replica that is refilling, or whose start the voters have not confirmed. With N = 3, W = 2 and one replica down, a
 put waits for the other two, and the hint for the third does not count. A replica is given up in these cases:
 
-- Gossip suspects its member, or has not heard from its kv-node for 1.2 seconds.
+- Gossip suspects its member, or has not heard from its kv-node for 1.2 seconds. It is not enough that a kv-gossip has just
+  started, and has not heard from the member yet.
 - The connection to it is refused or breaks.
 - It reports that it is stopping or cannot serve.
 - It has been silent for the *patience*, or has answered only other requests for twice as long.

@@ -54,7 +54,7 @@ void LivenessLog::look(const FailureDetector& detector, Log& log) {
                                    {"was", to_string(before.state.liveness)},
                                    {"is", to_string(state.liveness)}});
     }
-    if (state.daemons_up != before.state.daemons_up) {
+    if (((state.daemons_up ^ before.state.daemons_up) & ~kIsUnheard) != 0) {
       log.info("member_daemons", {{"member", member}, {"up", daemons_listed(state.daemons_up)}});
     }
     now.emplace(member, std::move(after));

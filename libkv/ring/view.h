@@ -17,6 +17,9 @@ const char* to_string(Liveness liveness);
 /// On the wire, beside the bits of the daemons: never change.
 constexpr uint8_t kNodeIsFull = 1u << kDaemonKinds;    ///< Its disk has room for deletes only.
 constexpr uint8_t kSettingsDiffer = kNodeIsFull << 1;  ///< Its kv.toml is not as the map has it.
+/// The own kv-gossip sets this in views. The member is suspect only because it is new to this run
+/// of kv-gossip, and nothing shows that its kv-node has failed.
+constexpr uint8_t kIsUnheard = kSettingsDiffer << 1;
 
 struct MemberLiveness {
   Liveness liveness = Liveness::down;
@@ -39,6 +42,12 @@ struct View {
     if (map && map->is_dead(member) && !KV_PLANTED(count_the_dead)) return false;
     const auto found = liveness.find(member);
     return found != liveness.end() && found->second.is_up(kind);
+  }
+  /// Returns true if the member's kv-node is up, or if gossip has had no time to find that out.
+  bool may_serve(MemberNumber member) const {
+    const auto found = liveness.find(member);
+    const bool is_unheard = found != liveness.end() && (found->second.daemons_up & kIsUnheard) != 0;
+    return is_up(member, DaemonKind::node) || (is_unheard && map && !map->is_dead(member));
   }
   bool has_full_disk(MemberNumber member) const {
     const auto found = liveness.find(member);

@@ -348,9 +348,12 @@ void Nemesis::kill_member(FaultClass fault) {
   if (fault == FaultClass::power_loss && random_.chance(0.3)) return lose_power_everywhere();
   SimMember& member = any_member();
   if (down_[member.number()] || !member.runs_all()) return;
+  const Instant now = cluster_.scheduler().now();
+  if (now < next_restart_) return;
   count(fault);
   down_[member.number()] = true;
   const Duration after = between(50ms, kDownMax);
+  if (world_.only_restarts) next_restart_ = now + after + 3s;
   if (fault == FaultClass::clean_stop) {
     member.stop_cleanly([this, &member, after, alive = alive_] {
       if (*alive) start_later(member, after);

@@ -11,12 +11,18 @@ namespace {
 constexpr Duration kTimeLeft = 4s;
 constexpr double kFavourShare = 0.6;
 constexpr msg::RequestId kIdsPerRequest = 1000;
-/// Returns how the reply differs from that of a healthy cluster, or an empty string.
-std::string change_in(const ClientReply& reply) {
+/// Returns what has counted a fallback, or an empty string.
+std::string fallback_in(const ClientReply& reply) {
   const auto* put = std::get_if<msg::PutDone>(&reply);
   const auto* get = std::get_if<msg::GetDone>(&reply);
   if (put != nullptr && put->hints > 0) return "a put counted a fallback";
   if (get != nullptr && get->fallbacks > 0) return "a get counted a fallback";
+  return {};
+}
+
+/// Returns how the reply differs from that of a healthy cluster, or an empty string.
+std::string change_in(const ClientReply& reply) {
+  if (std::string fallback = fallback_in(reply); !fallback.empty()) return fallback;
   return std::visit(
       [](const auto& done) {
         const bool has_failed =
@@ -334,6 +340,8 @@ void SimClient::over(const ClientReply& reply, Instant now) {
     if (const std::string change = change_in(reply); !change.empty())
       cluster_.history().violation("a short pause changed a result: " + change);
   }
+  if (options_.only_restarts && !fallback_in(reply).empty())
+    cluster_.history().violation("one member was restarted, and " + fallback_in(reply));
   if (place_ && options_.transactions != nullptr) {
     options_.transactions->end(*std::exchange(place_, std::nullopt), reply, now);
   } else if (place_) {

@@ -36,6 +36,7 @@ struct SimClientOptions {
   double overrides = 0.15;
   double big_values = 0.1;                      ///< Of the writes.
   double expiries = 0.05;                       ///< Of the values of keys that may be deleted.
+  bool only_restarts = false;                   ///< Then no request may count a fallback.
   bool only_pauses = false;                     ///< Then no request may fail, or count a fallback.
   std::string keyspace = {};                    ///< To which most requests go.
   TransactionWorkload* transactions = nullptr;  ///< If set, it makes all requests.

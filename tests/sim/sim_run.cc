@@ -185,6 +185,7 @@ void SimRun::make_clients() {
     options.sets_deadlines = world_.sets_deadlines;
     options.extension = world_.extension;
     options.only_pauses = world_.only_pauses;
+    options.only_restarts = world_.only_restarts;
     options.transactions = transactions_.get();
     options.huge_values = world_.huge_values;
     if (world_.watched) options.ttl_max = 2s;  // No value may expire while mirrors are compared.

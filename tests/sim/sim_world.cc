@@ -561,6 +561,18 @@ SimWorld pauses() {
   return world;
 }
 
+/// One member after another is restarted. Requests may fail with their coordinator, but two
+/// replicas of each key always serve, so none may count a fallback.
+SimWorld restarts() {
+  SimWorld world = pauses();
+  world.name = "restarts";
+  world.faults = "member_kill,clean_stop";
+  world.only_pauses = false;
+  world.only_restarts = true;
+  world.overrides = 0;
+  return world;
+}
+
 /// A host or a data centre goes dark. The others' coordinators may wait for it only at first.
 SimWorld dark() {
   SimWorld world{.name = "dark"};
@@ -959,7 +971,8 @@ const std::vector<SimWorld>& worlds() {
                                             failed_copies(),
                                             old_clients(),
                                             late_puts(),
-                                            impairments()};
+                                            impairments(),
+                                            restarts()};
   return all;
 }
 

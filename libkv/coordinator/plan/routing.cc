@@ -50,7 +50,7 @@ void Routing::on_view(const View& view) {
   number_labels(*view.map);
   dcs_up_.clear();
   for (auto& [member, opinion] : opinions_) {
-    const bool up = view.is_up(member, DaemonKind::node);
+    const bool up = view.may_serve(member);
     // One that has come back is tried at once.
     if (up && !opinion.up) {
       opinion.timeouts = 0;

@@ -6,6 +6,9 @@
 //          or not by the view, but it has answered recently
 //   live = up, and it has not said that it stops
 //
+// A kv-gossip that has just started has heard of nobody. Such members count as up by the view, or
+// fallbacks would take the place of healthy replicas after each restart.
+//
 // A member that is not live is *given up*: fallbacks may count in its place. It is still asked as a
 // last resort, with a short wait, because a kv-gossip may be dead while its kv-node serves. If it
 // answers it is up for a while, or until it is late once.

@@ -189,7 +189,10 @@ void FailureDetector::add_rows_in_turn(msg::Heartbeats& message) {
 
 std::map<MemberNumber, MemberLiveness> FailureDetector::liveness() const {
   std::map<MemberNumber, MemberLiveness> all;
-  for (const MemberRow& row : table_.rows()) all[row.member] = {row.liveness, row.daemons_up};
+  for (const MemberRow& row : table_.rows()) {
+    all[row.member] = {row.liveness,
+                       static_cast<uint8_t>(row.daemons_up | (row.is_unheard ? kIsUnheard : 0))};
+  }
   if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_};
   return all;
 }

@@ -39,6 +39,7 @@ struct MemberRow {
   /// nothing, it may be long dead.
   bool risen = false;
   Liveness liveness = Liveness::suspect;
+  bool is_unheard = true;  ///< See kIsUnheard.
   Instant rose_at;
   Instant condemned_at = Instant::max();  ///< Enough suspecters since; max(): not enough.
   uint32_t urgent = 0;                    ///< How many more messages carry it out of turn.

@@ -287,6 +287,27 @@ TEST_F(LoneDetectorTest, ADaemonOfItsOwnThatEndsIsNews) {
   EXPECT_GT(detector_.liveness_version(), before);
 }
 
+TEST_F(LoneDetectorTest, AMemberMayServeUntilSomethingShowsThatItDoesNot) {
+  const MapPointer map = shared(make_map(4, 3));
+  const auto may_serve_after = [&](const msg::HeartbeatRow& rumour, Duration silence) {
+    FailureDetector detector(settings(), Random(1), map, now_);
+    const uint64_t version = detector.liveness_version();
+    GossipActions actions;
+    detector.on_heartbeats({2, 1, {rumour}}, now_, actions);
+    while (detector.next_wake() < now_ + silence) detector.on_tick(detector.next_wake(), actions);
+    const View view{map, detector.liveness()};
+    EXPECT_FALSE(view.is_up(3, DaemonKind::node));
+    EXPECT_TRUE(view.may_serve(3) || detector.liveness_version() > version);
+    return view.may_serve(3);
+  };
+  EXPECT_TRUE(may_serve_after({4, 1, 1, kNode, {}}, 0s));
+  EXPECT_TRUE(may_serve_after({3, 1, 1, kNode, {}}, 2s));
+  EXPECT_TRUE(may_serve_after({3, 1, 1, kNode, {{2, 1, 1}}}, 0s));
+  EXPECT_FALSE(may_serve_after({3, 1, 1, kNode, {{2, 1, 1}, {4, 1, 1}}}, 0s));
+  EXPECT_FALSE(may_serve_after({3, 1, 1, 0, {}}, 0s));
+  EXPECT_FALSE(may_serve_after({4, 1, 1, kNode, {}}, 4s));
+}
+
 // What it did not hear while it slept says nothing of the others.
 TEST_F(LoneDetectorTest, AfterAMinuteOfSleepItAccusesNobody) {
   GossipActions actions;
