@@ -758,15 +758,35 @@ start_producer() {
 
 @test "a key is not cut short if the rejects file feeds a socket" {
   use_shared_cluster 1 --partitions 8
-  seq -f 'user:%09g' 100000 >bad
+  seq -f '{"record":1,"key":"user:%09g"}' 100000 >bad
   assert_exit 0 python3 -c '
 import socket, subprocess, sys
 ours, theirs = socket.socketpair()
-subprocess.Popen(["cat", "bad"], stdout=theirs)
+subprocess.Popen(["cut", "-d", chr(34), "-f6", "bad"], stdout=theirs)
 theirs.close()
 ours.recv(1, socket.MSG_PEEK)
 sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
   grep -q 'read 100000, deleted 100000' err
+}
+
+@test "a rejects file that feeds the pipe and cannot be replaced is refused" {
+  use_shared_cluster 1 --partitions 8
+  seq -f 'user:%09g' 100000 | tee original >bad
+  start_producer 'cat bad'
+  assert_exit 2 kv-del - --rejects /dev/fd/9 <&7 9>>bad
+  exec 7<&-
+  assert_message 'the rejects file is the input'
+  cmp original bad
+  assert_equal "$(find . -name '.bad.*')" ''
+}
+
+@test "a rejects file with other data is not cut short under a reader that cannot be seen" {
+  use_shared_cluster 1 --partitions 8
+  seq 1000 | tee original >bad
+  exec 9<bad
+  assert_exit 0 kv-del - --rejects bad < <(echo k)
+  cmp original - <&9
+  exec 9<&-
 }
 
 @test "a process that follows or locks the rejects file sees the new rejects" {

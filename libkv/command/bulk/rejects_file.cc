@@ -60,11 +60,14 @@ bool feeds_stdin(const struct stat& file) {
   const std::vector<fs::path> processes = proc_entries("/proc");
   std::error_code error;
   std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
+  const bool is_socket = fs::is_socket("/proc/self/fd/0", error);
   for (size_t i = 0; i < pipes.size(); ++i) {
     if (pipes[i].empty()) continue;
     for (const fs::path& process : processes) {
-      if (fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
+      // The other end of a socket is unknown, so any process may have it.
+      if (!is_socket && fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
       if (!std::ranges::includes(inherited, reading_descriptors(process, file))) return true;
+      if (is_socket) continue;
       for (const fs::path& descriptor : proc_entries(process / "fd")) {
         // The link's permissions show how the descriptor was opened.
         const fs::perms mode = fs::symlink_status(descriptor, error).permissions();
@@ -128,19 +131,26 @@ Result<std::string> save_copy(File& file, const fs::path& path) {
   return create_file(directory + "/kv-rejects.", &file);
 }
 
-/// Puts a new file at `path` if that is possible, with a copy of `contents` unless that is null.
-/// The readers of the old file are then neither cut off nor fed this run's rejects.
-Status try_to_replace(const fs::path& path, const struct stat& old, File* contents) {
+/// Puts a new file at `path`, with a copy of `contents` unless that is null. The readers of the old
+/// file are then neither cut off nor fed this run's rejects. Returns false if that is not possible.
+Result<bool> replace(const fs::path& path, const struct stat& old, File* contents) {
   const Result<std::string> fresh = create_file(prefix_beside(path), contents);
-  if (!fresh) return {};
+  if (!fresh) return false;
   // Only root may keep another user's ownership. The group's rights are not for another group.
   const bool has_group = ::chown(fresh->c_str(), old.st_uid, old.st_gid) == 0 ||
                          ::chown(fresh->c_str(), ::geteuid(), old.st_gid) == 0;
   ::chmod(fresh->c_str(), old.st_mode & (has_group ? 0777 : 0707));
   PosixFileSystem files;
-  if (files.rename(*fresh, path)) return files.sync_directory(path.parent_path());
-  ::unlink(fresh->c_str());
-  return {};
+  if (!files.rename(*fresh, path)) {
+    ::unlink(fresh->c_str());
+    return false;
+  }
+  KV_TRY(files.sync_directory(path.parent_path()));
+  return true;
+}
+
+Error is_input(const std::string& path) {
+  return {ErrorKind::invalid, path + ": the rejects file is the input: choose another file"};
 }
 
 /// Prepares for writing to the file at `path` although it may feed stdin. Returns the path of a
@@ -160,9 +170,14 @@ Result<std::string> protect_input(const std::string& path, const struct stat& st
   // An unseen reader may be cut off within a line. Part of a rejected record is malformed, but part
   // of another line may be a valid key or value.
   const bool may_cut_data = !append && !holds_rejects(*file);
-  if (!error && !names_descriptor(path) && (may_cut_data || feeds_stdin(status)))
-    KV_TRY(try_to_replace(real, status, append ? file.get() : nullptr));
-  return copy;
+  const bool is_read = feeds_stdin(status);
+  bool is_replaced = false;
+  if (!error && !names_descriptor(path) && (may_cut_data || is_read)) {
+    KV_ASSIGN(is_replaced, replace(real, status, append ? file.get() : nullptr));
+  }
+  if (is_replaced || !is_read) return copy;
+  if (!copy.empty()) ::unlink(copy.c_str());
+  return fail(is_input(path));
 }
 
 }  // namespace
@@ -174,14 +189,14 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   if (exists && !S_ISREG(rejects.st_mode))
     return fail(ErrorKind::invalid, path + ": is not a regular file, which --rejects needs");
   const bool may_be_input = exists && ::fstat(0, &input) == 0;
-  if (may_be_input && is_same_file(input, rejects))
-    return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
+  if (may_be_input && is_same_file(input, rejects)) return fail(is_input(path));
   // A file that may not be written is not replaced either.
   auto file = PosixFileSystem().open(path, OpenMode::write);
   Result<std::string> copy = std::string();
   if (file && may_be_input && (S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)) &&
       rejects.st_size > 0) {
     copy = protect_input(path, rejects, append);
+    if (!copy && copy.error().kind == ErrorKind::invalid) return fail(copy.error());
     if (!copy)
       return fail(ErrorKind::io, path + ": cannot save its earlier records (" + copy.error().what +
                                      "): choose another rejects file");
