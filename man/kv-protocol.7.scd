@@ -795,8 +795,9 @@ These go to and from a kv-gossip. Here a _ballot_ is [counter u64, member u16].
 ```
 
 _daemon_ is 0 for kv-node, 1 for kv-gossip, 2 for kv-coordinator and 3 for kv-repair. _daemons\_up_ has those bits, plus bit 4 for
-a full disk, and bit 5 if kv.toml differs from the map. In *ViewTold*, bit 6 marks a member that is suspect only because this
-kv-gossip has not heard from it yet. _liveness_ is 0 for alive, 1 for suspect and 2 for down.
+a full disk, and bit 5 if kv.toml differs from the map. Bit 6 is set for up to 1.2 seconds while a kv-gossip that has just started
+waits for its kv-node. In *ViewTold*, it also marks a member that is suspect only because this kv-gossip has not heard from it yet.
+_liveness_ is 0 for alive, 1 for suspect and 2 for down.
 
 # THE CLUSTER MAP
 

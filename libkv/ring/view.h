@@ -17,8 +17,8 @@ const char* to_string(Liveness liveness);
 /// On the wire, beside the bits of the daemons: never change.
 constexpr uint8_t kNodeIsFull = 1u << kDaemonKinds;    ///< Its disk has room for deletes only.
 constexpr uint8_t kSettingsDiffer = kNodeIsFull << 1;  ///< Its kv.toml is not as the map has it.
-/// The own kv-gossip sets this in views. The member is suspect only because it is new to this run
-/// of kv-gossip, and nothing shows that its kv-node has failed.
+/// Nothing shows that the kv-node has failed, but a kv-gossip that has just started has not heard
+/// of it yet. That is either the member's kv-gossip or the one whose view this is.
 constexpr uint8_t kIsUnheard = kSettingsDiffer << 1;
 
 struct MemberLiveness {

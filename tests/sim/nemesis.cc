@@ -349,7 +349,13 @@ void Nemesis::kill_member(FaultClass fault) {
   SimMember& member = any_member();
   if (down_[member.number()] || !member.runs_all()) return;
   const Instant now = cluster_.scheduler().now();
-  if (now < next_restart_) return;
+  if (now < next_restart_) {
+    // A kv-gossip that is back at once makes no second member unavailable.
+    if (now < next_gossip_restart_) return;
+    next_gossip_restart_ = now + 2s;
+    member.kill(DaemonKind::gossip);
+    return start_or_replace(member);
+  }
   count(fault);
   down_[member.number()] = true;
   const Duration after = between(50ms, kDownMax);

@@ -151,9 +151,10 @@ class Nemesis {
   FaultCounts counts_{};
   Duration pause_max_{};
   std::map<std::pair<MemberNumber, DaemonKind>, Instant> runs_until_;  ///< It is not paused before.
-  Instant next_restart_{};  ///< No member is stopped before.
-  double network_share_;    // Of frames that each fault of the network may hit.
-  Instant log_read_at_{};   // A member with a damaged log restarts then.
+  /// Used in the world `restarts`: no member is stopped, and no kv-gossip restarted, before these.
+  Instant next_restart_{}, next_gossip_restart_{};
+  double network_share_;   // Of frames that each fault of the network may hit.
+  Instant log_read_at_{};  // A member with a damaged log restarts then.
   bool running_ = false;
   bool beyond_budget_ = false;
   std::map<MemberNumber, uint64_t> lost_stores_;  // Of kv-gossips: the last one destroyed.

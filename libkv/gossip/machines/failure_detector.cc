@@ -20,7 +20,8 @@ FailureDetector::FailureDetector(const Settings& settings, Random random, MapPoi
       random_(random),
       table_(MemberTable::Settings{settings.self, settings.history, 8}),
       start_number_(settings.start_number),
-      daemons_up_(1u << static_cast<int>(DaemonKind::gossip)),
+      daemons_up_(1u << static_cast<int>(DaemonKind::gossip) | kIsUnheard),
+      node_awaited_until_(now + limits::watch_lost_after),
       next_tick_(now),
       next_refutation_(now) {
   // Members that were started together must not all speak at the same moments.
@@ -99,7 +100,9 @@ void FailureDetector::refute(const msg::HeartbeatRow& row, MemberNumber from, In
   }
 }
 
-void FailureDetector::on_daemons_up(uint8_t daemons_up, Instant /*now*/, GossipActions& actions) {
+void FailureDetector::on_daemons_up(uint8_t daemons_up, Instant now, GossipActions& actions) {
+  if ((daemons_up & (1u << static_cast<int>(DaemonKind::node))) != 0) node_awaited_until_ = now;
+  if (now < node_awaited_until_) daemons_up |= kIsUnheard;
   const uint8_t with_self =
       static_cast<uint8_t>(daemons_up | (1u << static_cast<int>(DaemonKind::gossip)));
   if (with_self == daemons_up_) return;
@@ -190,8 +193,11 @@ void FailureDetector::add_rows_in_turn(msg::Heartbeats& message) {
 std::map<MemberNumber, MemberLiveness> FailureDetector::liveness() const {
   std::map<MemberNumber, MemberLiveness> all;
   for (const MemberRow& row : table_.rows()) {
+    // What a silent member last said of its start no longer holds.
+    const unsigned told =
+        row.liveness == Liveness::alive ? row.daemons_up : row.daemons_up & ~kIsUnheard;
     all[row.member] = {row.liveness,
-                       static_cast<uint8_t>(row.daemons_up | (row.is_unheard ? kIsUnheard : 0))};
+                       static_cast<uint8_t>(told | (row.is_unheard ? kIsUnheard : 0))};
   }
   if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_};
   return all;

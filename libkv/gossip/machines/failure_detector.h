@@ -86,6 +86,7 @@ class FailureDetector {
   uint64_t start_number_;
   uint64_t counter_ = 0;
   uint8_t daemons_up_;
+  Instant node_awaited_until_;  ///< Until then, the own kv-node may just not have reported yet.
   Capabilities capabilities_ = kOwnCapabilities;
   uint64_t own_changes_ = 0;
 

@@ -179,7 +179,8 @@ void MemberTable::judge(MemberRow& row, Instant now) {
   // One other suspecter would not make a member suspect that had been heard.
   const bool is_accused = row.suspicions.size() >= 2 || row.is_suspected_by(settings_.self);
   const bool lacks_node =
-      row.was_heard() && (row.daemons_up & (1u << static_cast<int>(DaemonKind::node))) == 0;
+      row.was_heard() &&
+      (row.daemons_up & (1u << static_cast<int>(DaemonKind::node) | kIsUnheard)) == 0;
   const bool is_unheard =
       !row.risen && row.liveness == Liveness::suspect && !is_accused && !lacks_node;
   if (std::exchange(row.is_unheard, is_unheard) != is_unheard) ++changes_;

@@ -308,6 +308,27 @@ TEST_F(LoneDetectorTest, AMemberMayServeUntilSomethingShowsThatItDoesNot) {
   EXPECT_FALSE(may_serve_after({4, 1, 1, kNode, {}}, 4s));
 }
 
+TEST_F(LoneDetectorTest, ItsOwnNodeMayServeUntilItHasHadTimeToReport) {
+  const auto may_serve_after = [&](uint8_t daemons_up, Duration time) {
+    GossipActions actions;
+    detector_.on_daemons_up(daemons_up, now_ + time, actions);
+    return View{shared(make_map(3, 3)), detector_.liveness()}.may_serve(1);
+  };
+  EXPECT_TRUE(may_serve_after(0, limits::watch_lost_after - 1ms));
+  EXPECT_FALSE(may_serve_after(0, limits::watch_lost_after));
+}
+
+TEST_F(LoneDetectorTest, AMemberThatFallsSilentWhileItStartsIsGivenUp) {
+  const auto may_serve = [&] {
+    return View{shared(make_map(3, 3)), detector_.liveness()}.may_serve(2);
+  };
+  GossipActions actions;
+  detector_.on_heartbeats({2, 1, {{2, 1, 1, kIsUnheard, {}}}}, now_, actions);
+  EXPECT_TRUE(may_serve());
+  while (detector_.next_wake() < now_ + 4s) detector_.on_tick(detector_.next_wake(), actions);
+  EXPECT_FALSE(may_serve());
+}
+
 // What it did not hear while it slept says nothing of the others.
 TEST_F(LoneDetectorTest, AfterAMinuteOfSleepItAccusesNobody) {
   GossipActions actions;
