@@ -133,8 +133,8 @@ records time out when many large values suddenly follow small ones.
 	may hold their only copy, a command whose stdin is a pipe saves them first, and names the copy in a warning. The copy of
 	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
 	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run. If the pipeline is seen
-	reading _FILE_, or _FILE_ holds other data than rejects, a new file takes its place, so that readers are not cut off. If that
-	is not possible for a reader that was seen, the command exits 2.
+	reading _FILE_, or _FILE_ holds over 4 KiB of other data than rejects, a new file takes its place, so that readers are not cut
+	off. If that is not possible, the command exits 2. If stdin is a socket, any reader counts, so follow _FILE_ with *tail -F*.
 
 ; include resume
 

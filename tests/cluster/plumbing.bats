@@ -782,11 +782,19 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
 
 @test "a rejects file with other data is not cut short under a reader that cannot be seen" {
   use_shared_cluster 1 --partitions 8
-  seq 1000 | tee original >bad
+  seq 5000 | tee original >bad
   exec 9<bad
   assert_exit 0 kv-del - --rejects bad < <(echo k)
   cmp original - <&9
   exec 9<&-
+
+  # This name is too long for a new file beside it.
+  local long
+  long=$(printf '%0250d' 0)
+  cp original "$long"
+  TMPDIR=$PWD assert_exit 2 kv-del - --rejects "$long" < <(echo k)
+  assert_message 'holds other data than rejects'
+  cmp original "$long"
 }
 
 @test "a process that follows or locks the rejects file sees the new rejects" {
@@ -862,7 +870,7 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
 
 @test "a rejects file that cannot be copied is not emptied" {
   use_shared_cluster 1 --partitions 8
-  seq 10000 | tee original >bad
+  jq -nc 'range(2000) | {record: .}' | tee original >bad
   mkdir spare
   TMPDIR=$PWD/spare assert_exit 8 bash -c 'trap "" XFSZ; ulimit -f 8; kv-put --tsv --rejects bad' < <(printf 'k\tv\n')
   assert_message 'cannot save its earlier records'

@@ -167,17 +167,21 @@ Result<std::string> protect_input(const std::string& path, const struct stat& st
   if (!append) {
     KV_ASSIGN(copy, save_copy(*file, real));
   }
-  // An unseen reader may be cut off within a line. Part of a rejected record is malformed, but part
-  // of another line may be a valid key or value.
-  const bool may_cut_data = !append && !holds_rejects(*file);
-  const bool is_read = feeds_stdin(status);
-  bool is_replaced = false;
-  if (!error && !names_descriptor(path) && (may_cut_data || is_read)) {
-    KV_ASSIGN(is_replaced, replace(real, status, append ? file.get() : nullptr));
+  // An unseen reader may be cut off within a line, unless the file fits into its first read. Part
+  // of a rejected record is malformed, but part of another line may be a valid key or value.
+  const bool has_name = !error && !names_descriptor(path);
+  const bool may_cut_data =
+      has_name && !append && status.st_size > off_t{kFilePageBytes} && !holds_rejects(*file);
+  if (!may_cut_data && !feeds_stdin(status)) return copy;
+  if (has_name) {
+    KV_ASSIGN(const bool is_replaced, replace(real, status, append ? file.get() : nullptr));
+    if (is_replaced) return copy;
   }
-  if (is_replaced || !is_read) return copy;
   if (!copy.empty()) ::unlink(copy.c_str());
-  return fail(is_input(path));
+  if (!may_cut_data) return fail(is_input(path));
+  return fail(ErrorKind::invalid, path +
+                                      ": holds other data than rejects, and may be the input: "
+                                      "empty it, or choose another rejects file");
 }
 
 }  // namespace
