@@ -114,6 +114,8 @@ runs += [['lossy-purges', 10, 1, 1, 1, ['--world', 'impairments']]]
 runs += [['repeated-intents', 1, 40, 400, 1, ['--world', 'intents', '--only', 'duplication']]]
 # The kv-repair of a refilling member stays down for longer than the others wait for it.
 runs += [['refills-without-repair', 11, 6, 40, 10, ['--world', 'mishaps', '--only', 'wipe,daemon_kill']]]
+# The operator adds a spare member after the faults have ended, and the judges must see its messages.
+runs += [['late-spare', 39, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

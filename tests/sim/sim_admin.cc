@@ -127,6 +127,7 @@ SimMember* SimAdmin::start_spare() {
   ++spares_used_;
   SimMember& spare = *cluster_.members()[next];
   spare.switch_on();
+  cluster_.take_in(spare.number());
   static_cast<void>(spare.start_all());
   cluster_.run_for(200ms);
   return &spare;

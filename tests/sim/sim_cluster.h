@@ -121,6 +121,8 @@ class SimCluster {
   Report ask(const SimMember& member, DaemonKind daemon, const std::string& verb);
   /// These members are no part of the cluster any more: the judges and new clients ignore them.
   void leave_out(std::set<MemberNumber> members) { left_out_ = std::move(members); }
+  /// Undoes that for a spare member that an operator starts.
+  void take_in(MemberNumber member) { left_out_.erase(member); }
   /// Whether the others could take over what it has.
   bool can_lose(MemberNumber member) const;
   /// The newest map that a kv-gossip holds; null if none runs.
