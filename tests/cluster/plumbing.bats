@@ -750,7 +750,8 @@ start_producer() {
 
   # This producer has read all of the file, and looks for more once the first reject is written.
   head -n 1 original >bad
-  start_producer 'exec 9<bad; cat <&9; until grep -q reason bad; do sleep 0.05; done; cat <&9'
+  exec 7< <(exec 3>&- 9<bad && cat <&9 && await 30 grep -q reason bad && cat <&9)
+  await 30 read -r -t 0 -u 7
   assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad <&7
   exec 7<&-
   assert_equal "$(wc -l <bad)" 1

@@ -193,7 +193,7 @@ void FailureDetector::add_rows_in_turn(msg::Heartbeats& message) {
 std::map<MemberNumber, MemberLiveness> FailureDetector::liveness() const {
   std::map<MemberNumber, MemberLiveness> all;
   for (const MemberRow& row : table_.rows()) {
-    // What a silent member last said of its start no longer holds.
+    // A member that falls silent while it starts must not stay marked as unheard.
     const unsigned told =
         row.liveness == Liveness::alive ? row.daemons_up : row.daemons_up & ~kIsUnheard;
     all[row.member] = {row.liveness,
