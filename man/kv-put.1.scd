@@ -132,9 +132,11 @@ records time out when many large values suddenly follow small ones.
 	Do not pipe _FILE_ into the command that overwrites it: if the pipeline opens it late, it finds no records. Because _FILE_
 	may hold their only copy, a command whose stdin is a pipe saves them first, and names the copy in a warning. The copy of
 	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
-	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run. If the pipeline is seen
-	reading _FILE_, or _FILE_ holds over 4 KiB of other data than rejects, a new file takes its place, so that readers are not cut
-	off. If that is not possible, the command exits 2. If stdin is a socket, any reader counts, so follow _FILE_ with *tail -F*.
+	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run.
+
+	If another process may be reading _FILE_ into the pipe, a new file takes its place, so that the reader is not cut off. If that
+	is not possible, the command exits 2. A file of rejects stays in place if a process of yours only follows or locks it. Follow
+	it with *tail -F* as another user, or if stdin is a socket.
 
 ; include resume
 

@@ -781,21 +781,62 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
   assert_equal "$(find . -name '.bad.*')" ''
 }
 
-@test "a rejects file with other data is not cut short under a reader that cannot be seen" {
+# Starts a producer that has printed half of the file $1, and prints the rest once a command has
+# emptied that path. Meanwhile its descriptor is in transit in a socket, where /proc does not show it.
+start_unseen_producer() {
+  start_producer "python3 -c '
+import os, socket, sys, time
+path = sys.argv[1]
+sender, receiver = socket.socketpair()
+with open(path, \"rb\", buffering=0) as file:
+    start = file.read(os.path.getsize(path) // 2)
+    socket.send_fds(sender, [b\"x\"], [file.fileno()])
+os.write(1, start)
+deadline = time.monotonic() + 30
+while os.path.getsize(path) and not os.path.exists(\"stop\") and time.monotonic() < deadline:
+    time.sleep(0.02)
+os.write(1, os.read(socket.recv_fds(receiver, 1, 1)[1][0], 65536))' $1 | stdbuf -oL cut -d '\"' -f 6"
+}
+
+@test "a key is not cut short under a reader of the rejects file that cannot be seen" {
   use_shared_cluster 1 --partitions 8
-  seq 5000 | tee original >bad
-  exec 9<bad
-  assert_exit 0 kv-del - --rejects bad < <(echo k)
-  cmp original - <&9
-  exec 9<&-
+  local format count
+  for format in '{"record":1,"key":"user:%060g"}' 'user:%060g'; do
+    for count in 3 301; do
+      seq -f "$format" "$count" >bad
+      start_unseen_producer bad
+      assert_exit 0 kv-del - --rejects bad <&7
+      exec 7<&-
+      grep -q "read $count, deleted $count" err
+    done
+  done
+
+  # A process that follows a file with other data does not keep it in place.
+  seq -f 'user:%060g' 3 >bad
+  start_unseen_producer bad
+  assert_exit 0 kv-del - --rejects bad <&7 9<bad
+  exec 7<&-
+  grep -q 'read 3, deleted 3' err
 
   # This name is too long for a new file beside it.
   local long
   long=$(printf '%0250d' 0)
-  cp original "$long"
-  TMPDIR=$PWD assert_exit 2 kv-del - --rejects "$long" < <(echo k)
-  assert_message 'holds other data than rejects'
+  seq -f '{"record":1,"key":"user:%060g"}' 3 | tee original >"$long"
+  start_unseen_producer "$long"
+  TMPDIR=$PWD assert_exit 2 kv-del - --rejects "$long" <&7
+  assert_message 'another process may be reading it'
   cmp original "$long"
+  touch stop
+  assert_equal "$(wc -l <&7)" 3
+  exec 7<&-
+}
+
+@test "a rejects file that no process has open is emptied in place" {
+  use_shared_cluster 1 --partitions 8
+  seq 5000 >bad
+  ln bad link
+  assert_exit 2 kv-put --tsv --rejects bad < <(echo 'no tab')
+  assert_equal "$(jq -r .raw link)" 'no tab'
 }
 
 @test "a process that follows or locks the rejects file sees the new rejects" {

@@ -1,6 +1,7 @@
 #include "libkv/command/bulk/rejects_file.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -35,12 +36,24 @@ std::vector<fs::path> proc_entries(const fs::path& directory) {
   return paths;
 }
 
+bool refers_to(const fs::path& descriptor, const struct stat& file) {
+  struct stat opened;
+  return ::stat(descriptor.c_str(), &opened) == 0 && is_same_file(opened, file);
+}
+
+/// Returns true if a process that this one may inspect has `file` open.
+bool is_seen_open(const struct stat& file) {
+  for (const fs::path& process : proc_entries("/proc"))
+    for (const fs::path& descriptor : proc_entries(process / "fd"))
+      if (refers_to(descriptor, file)) return true;
+  return false;
+}
+
 /// Returns the names of the descriptors from which the process has read some of `file`.
 std::set<fs::path> reading_descriptors(const fs::path& process, const struct stat& file) {
   std::set<fs::path> names;
   for (const fs::path& descriptor : proc_entries(process / "fd")) {
-    struct stat opened;
-    if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
+    if (!refers_to(descriptor, file)) continue;
     // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
     std::ifstream info(process / "fdinfo" / descriptor.filename());
     std::string label;
@@ -86,29 +99,40 @@ bool names_descriptor(const std::string& path) {
   return path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/");
 }
 
-bool holds_rejects(File& file) {
+bool holds_rejects(const std::string& path) {
   std::string start(kRejectStart.size(), '\0');
-  return file.read_at(0, start) && start == kRejectStart;
+  std::ifstream(path).read(start.data(), std::ssize(start));
+  return start == kRejectStart;
 }
 
-Status copy_contents(File& from, File& to) {
+/// Empties the file if the kernel confirms that no process, not even this one, has it open. Only
+/// then does it grant a write lease, which also delays any open(2) until the file is empty.
+bool empty_if_unused(const std::string& path) {
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  // The holder of a lease is told of such an open(2), by default with the fatal SIGIO.
+  return file.valid() && ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 &&
+         ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0 && ::ftruncate(file.get(), 0) == 0;
+}
+
+Status copy_contents(const std::string& path, File& to) {
+  KV_ASSIGN(const std::unique_ptr<File> from, PosixFileSystem().open(path, OpenMode::read));
   std::string buffer(size_t{1} << 16, '\0');
   for (uint64_t offset = 0;;) {
-    KV_ASSIGN(const size_t count, from.read_at(offset, buffer));
+    KV_ASSIGN(const size_t count, from->read_at(offset, buffer));
     if (count == 0) return to.sync();
     KV_TRY(to.write_at(offset, BytesView(buffer).substr(0, count)));
     offset += count;
   }
 }
 
-/// Durably creates a file that only this user can read, with a copy of `contents` unless that is
-/// null. Returns its path, which is `prefix` and six random characters.
-Result<std::string> create_file(const std::string& prefix, File* contents) {
+/// Durably creates a file that only this user can read, as a copy of `source` unless that is
+/// empty. Returns its path, which is `prefix` and six random characters.
+Result<std::string> create_file(const std::string& prefix, const std::string& source) {
   std::string path = prefix + "XXXXXX";
   Descriptor descriptor(::mkstemp(path.data()));
   if (!descriptor.valid()) return fail(posix_error(path, "create", errno));
   PosixFile file(std::move(descriptor), path);
-  Status written = contents != nullptr ? copy_contents(*contents, file) : Status();
+  Status written = source.empty() ? Status() : copy_contents(source, file);
   if (written) written = PosixFileSystem().sync_directory(fs::path(path).parent_path());
   if (written) return path;
   ::unlink(path.c_str());
@@ -121,20 +145,20 @@ std::string prefix_beside(const fs::path& path) {
   return path.parent_path() / ("." + path.filename().string() + ".old-");
 }
 
-/// Copies `file`, whose canonical path is `path`, and returns the path of the copy.
-Result<std::string> save_copy(File& file, const fs::path& path) {
-  if (!path.empty()) {
-    if (Result<std::string> beside = create_file(prefix_beside(path), &file)) return beside;
+/// Copies the file at `path`, whose canonical path is `real`, and returns the path of the copy.
+Result<std::string> save_copy(const std::string& path, const fs::path& real) {
+  if (!real.empty()) {
+    if (Result<std::string> beside = create_file(prefix_beside(real), path)) return beside;
   }
   const char* set = std::getenv("TMPDIR");
   const std::string directory = set != nullptr && *set != '\0' ? set : "/tmp";
-  return create_file(directory + "/kv-rejects.", &file);
+  return create_file(directory + "/kv-rejects.", path);
 }
 
-/// Puts a new file at `path`, with a copy of `contents` unless that is null. The readers of the old
-/// file are then neither cut off nor fed this run's rejects. Returns false if that is not possible.
-Result<bool> replace(const fs::path& path, const struct stat& old, File* contents) {
-  const Result<std::string> fresh = create_file(prefix_beside(path), contents);
+/// Puts a new file at `path`, which is empty unless `keep_contents`. The readers of the old file
+/// are then neither cut off nor fed this run's rejects. Returns false if that is not possible.
+Result<bool> replace(const fs::path& path, const struct stat& old, bool keep_contents) {
+  const Result<std::string> fresh = create_file(prefix_beside(path), keep_contents ? path : "");
   if (!fresh) return false;
   // Only root may keep another user's ownership. The group's rights are not for another group.
   const bool has_group = ::chown(fresh->c_str(), old.st_uid, old.st_gid) == 0 ||
@@ -160,28 +184,28 @@ Result<std::string> protect_input(const std::string& path, const struct stat& st
   // the file should see it emptied before the first record arrives.
   pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
   ::poll(&input, 1, 100);
-  KV_ASSIGN(const std::unique_ptr<File> file, PosixFileSystem().open(path, OpenMode::read));
   std::error_code error;
   const fs::path real = fs::canonical(path, error);
+  const bool has_name = !error && !names_descriptor(path);
   std::string copy;
   if (!append) {
-    KV_ASSIGN(copy, save_copy(*file, real));
+    KV_ASSIGN(copy, save_copy(path, real));
+    if (empty_if_unused(path)) return copy;
   }
-  // An unseen reader may be cut off within a line, unless the file fits into its first read. Part
-  // of a rejected record is malformed, but part of another line may be a valid key or value.
-  const bool has_name = !error && !names_descriptor(path);
-  const bool may_cut_data =
-      has_name && !append && status.st_size > off_t{kFilePageBytes} && !holds_rejects(*file);
-  if (!may_cut_data && !feeds_stdin(status)) return copy;
+  // A process that follows or locks a file of rejects must go on seeing it. In any other case the
+  // file may be open in a reader that cannot be inspected, which must not be cut off within a line.
+  const bool may_stay = append || (is_seen_open(status) && (!has_name || holds_rejects(path)));
+  const bool is_read = feeds_stdin(status);
+  if (may_stay && !is_read) return copy;
   if (has_name) {
-    KV_ASSIGN(const bool is_replaced, replace(real, status, append ? file.get() : nullptr));
+    KV_ASSIGN(const bool is_replaced, replace(real, status, append));
     if (is_replaced) return copy;
   }
   if (!copy.empty()) ::unlink(copy.c_str());
-  if (!may_cut_data) return fail(is_input(path));
+  if (is_read) return fail(is_input(path));
   return fail(ErrorKind::invalid, path +
-                                      ": holds other data than rejects, and may be the input: "
-                                      "empty it, or choose another rejects file");
+                                      ": cannot be replaced, and another process may be reading "
+                                      "it: empty it, or choose another rejects file");
 }
 
 }  // namespace
@@ -199,6 +223,7 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   Result<std::string> copy = std::string();
   if (file && may_be_input && (S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)) &&
       rejects.st_size > 0) {
+    file->reset();
     copy = protect_input(path, rejects, append);
     if (!copy && copy.error().kind == ErrorKind::invalid) return fail(copy.error());
     if (!copy)
