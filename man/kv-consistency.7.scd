@@ -80,7 +80,7 @@ same goes for a replica that is refilling, or whose start the voters have not co
 put waits for the other two, and the hint for the third does not count. A replica is given up in these cases:
 
 - Gossip suspects its member, or has not heard from its kv-node for 1.2 seconds. It is not enough that a kv-gossip has just
-  started, and has not heard from them yet.
+  started, and has not yet heard from the member or its kv-node.
 - The connection to it is refused or breaks.
 - It reports that it is stopping or cannot serve.
 - It has been silent for the *patience*, or has answered only other requests for twice as long.

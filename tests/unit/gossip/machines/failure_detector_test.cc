@@ -305,6 +305,7 @@ TEST_F(LoneDetectorTest, AMemberMayServeUntilSomethingShowsThatItDoesNot) {
   EXPECT_TRUE(may_serve_after({3, 1, 1, kNode, {{2, 1, 1}}}, 0s));
   EXPECT_FALSE(may_serve_after({3, 1, 1, kNode, {{2, 1, 1}, {4, 1, 1}}}, 0s));
   EXPECT_FALSE(may_serve_after({3, 1, 1, 0, {}}, 0s));
+  EXPECT_TRUE(may_serve_after({3, 1, 1, kIsUnheard, {}}, 0s));
   EXPECT_FALSE(may_serve_after({4, 1, 1, kNode, {}}, 4s));
 }
 
@@ -316,6 +317,17 @@ TEST_F(LoneDetectorTest, ItsOwnNodeMayServeUntilItHasHadTimeToReport) {
   };
   EXPECT_TRUE(may_serve_after(0, limits::watch_lost_after - 1ms));
   EXPECT_FALSE(may_serve_after(0, limits::watch_lost_after));
+}
+
+TEST_F(LoneDetectorTest, ItsOwnNodeIsAwaitedOnlyUntilItHasReported) {
+  const auto may_serve = [&] {
+    return View{shared(make_map(3, 3)), detector_.liveness()}.may_serve(1);
+  };
+  EXPECT_TRUE(may_serve());
+  GossipActions actions;
+  detector_.on_daemons_up(kNode, now_ + 1ms, actions);
+  detector_.on_daemons_up(0, now_ + 2ms, actions);
+  EXPECT_FALSE(may_serve());
 }
 
 TEST_F(LoneDetectorTest, AMemberThatFallsSilentWhileItStartsIsGivenUp) {
