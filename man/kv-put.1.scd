@@ -134,9 +134,13 @@ records time out when many large values suddenly follow small ones.
 	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
 	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run.
 
-	If another process may be reading _FILE_ into the pipe, a new file takes its place, so that the reader is not cut off. If that
-	is not possible, the command exits 2. A file of rejects stays in place if a process of yours only follows or locks it. Follow
-	it with *tail -F* as another user, or if stdin is a socket.
+	So that a reader is not cut off within a line, a new file takes the place of _FILE_ if the pipeline is seen reading it, if a
+	process is seen halfway through it, or if it holds other data than rejects and may be open. Links and locks stay with the old
+	file, and the owner may change. If _FILE_ cannot be replaced, the command exits 2.
+
+	The processes of other users and containers cannot be seen. If only they have your _FILE_ open, and do not lock it, it is
+	replaced too, provided that it keeps its owner, group and links. A follower of that kind, or any follower if stdin is a
+	socket, must reopen _FILE_, as *tail -F* does. In all other cases _FILE_ is emptied in place, also under an unseen reader.
 
 ; include resume
 

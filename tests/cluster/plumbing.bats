@@ -751,6 +751,7 @@ start_producer() {
   # This producer has read all of the file, and looks for more once the first reject is written.
   head -n 1 original >bad
   exec 7< <(exec 3>&- 9<bad && cat <&9 && await 30 grep -q reason bad && cat <&9)
+  exec 7< <(exec cat <&7 3>&-)
   await 30 read -r -t 0 -u 7
   assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad <&7
   exec 7<&-
@@ -821,7 +822,7 @@ os.write(1, os.read(socket.recv_fds(receiver, 1, 1)[1][0], 65536))' $1 | stdbuf 
   # This name is too long for a new file beside it.
   local long
   long=$(printf '%0250d' 0)
-  seq -f '{"record":1,"key":"user:%060g"}' 3 | tee original >"$long"
+  seq -f 'user:%060g' 3 | tee original >"$long"
   start_unseen_producer "$long"
   TMPDIR=$PWD assert_exit 2 kv-del - --rejects "$long" <&7
   assert_message 'another process may be reading it'
@@ -829,6 +830,74 @@ os.write(1, os.read(socket.recv_fds(receiver, 1, 1)[1][0], 65536))' $1 | stdbuf 
   touch stop
   assert_equal "$(wc -l <&7)" 3
   exec 7<&-
+}
+
+@test "a program that reads the rejects file and starts the command is not cut off" {
+  use_shared_cluster 1 --partitions 8
+  seq -f '{"record":1,"key":"user:%060g"}' 300 | tee original >bad
+  exec 9<bad
+  read -r -u 9
+  assert_exit 0 kv-del - --rejects bad < <(echo k && await 30 test ! -s bad && cut -d '"' -f 6 <&9)
+  exec 9<&-
+  grep -q 'read 300, deleted 300' err
+
+  # This one has read all of the file, and does not write to the command through its stdout.
+  local channel
+  for channel in pipe socket; do
+    head -n 1 original >bad
+    assert_exit 2 python3 -c '
+import os, socket, subprocess, sys
+theirs, ours = os.pipe() if sys.argv[1] == "pipe" else [end.detach() for end in socket.socketpair()]
+with open("bad", "rb") as file:
+    file.read()
+    command = subprocess.Popen(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs)
+    # This is more than the channel holds, so the command has begun when the call returns.
+    os.write(ours, (b"no tab" * 100 + b"\n") * 1000)
+    os.close(ours)
+    code = command.wait()
+    sys.exit(code if file.read() == b"" else 99)' "$channel"
+  done
+}
+
+# with_unseen_user open|lock FILE COMMAND…: runs the command while FILE is open in a way that /proc does not show.
+with_unseen_user() {
+  python3 -c '
+import fcntl, socket, subprocess, sys
+sender, receiver = socket.socketpair()
+with open(sys.argv[2]) as file:
+    if sys.argv[1] == "lock":
+        fcntl.flock(file, fcntl.LOCK_SH)
+    socket.send_fds(sender, [b"x"], [file.fileno()])
+sys.exit(subprocess.call(sys.argv[3:]))' "$@"
+}
+
+@test "a rejects file keeps its lock, links and owner under a process that cannot be seen" {
+  use_shared_cluster 1 --partitions 8
+  local inode
+  echo '{"record":1}' | tee original >bad
+  inode=$(stat -c %i bad)
+  assert_exit 2 with_unseen_user lock bad kv-put --tsv --rejects bad < <(echo 'no tab')
+  assert_equal "$(stat -c %i bad)" "$inode"
+  ln bad link
+  assert_exit 2 with_unseen_user open bad kv-put --tsv --rejects bad < <(echo 'no tab')
+  assert_equal "$(stat -c %i bad)" "$inode"
+  rm link
+
+  # Without these capabilities, root gets no lease on another user's file, and cannot keep its owner.
+  if ((EUID == 0)); then
+    chown 65534:65534 bad
+    assert_exit 0 setpriv --bounding-set -lease kv-del - --rejects bad < <(echo k)
+    cp original bad
+    assert_exit 0 with_unseen_user open bad setpriv --bounding-set -chown kv-del - --rejects bad < <(echo k)
+    assert_equal "$(stat -c '%i %s' bad)" "$inode 0"
+  fi
+
+  # A resumed run must not feed its own rejects to such a process.
+  cp original bad
+  echo 1 >position
+  assert_exit 2 with_unseen_user open bad kv-put --tsv --rejects bad --resume position < <(seq 2)
+  assert_not_equal "$(stat -c %i bad)" "$inode"
+  assert_equal "$(jq .record bad)" $'1\n2'
 }
 
 @test "a rejects file that no process has open is emptied in place" {
@@ -841,12 +910,15 @@ os.write(1, os.read(socket.recv_fds(receiver, 1, 1)[1][0], 65536))' $1 | stdbuf 
 
 @test "a process that follows or locks the rejects file sees the new rejects" {
   use_shared_cluster 1 --partitions 8
-  jq -nc 'range(2) | {record: .}' >bad
-  exec 8<bad 9<bad
-  read -r -u 8
-  assert_exit 2 kv-put --tsv --rejects bad < <(echo 'no tab')
-  assert_equal "$(jq -r .raw <&9)" 'no tab'
-  exec 8<&- 9<&-
+  local earlier
+  for earlier in '{"record":1}' ''; do
+    echo "$earlier" >bad
+    exec 8<bad 9<bad
+    read -r -u 8
+    assert_exit 2 kv-put --tsv --rejects bad < <(await 30 test ! -s bad && echo 'no tab')
+    assert_equal "$(jq -r .raw <&9)" 'no tab'
+    exec 8<&- 9<&-
+  done
 }
 
 @test "--resume retries a record that did not fit into the rejects file" {

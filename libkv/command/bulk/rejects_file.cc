@@ -5,11 +5,14 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <set>
+#include <iterator>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include "libkv/base/posix_environment.h"
@@ -36,62 +39,75 @@ std::vector<fs::path> proc_entries(const fs::path& directory) {
   return paths;
 }
 
-bool refers_to(const fs::path& descriptor, const struct stat& file) {
-  struct stat opened;
-  return ::stat(descriptor.c_str(), &opened) == 0 && is_same_file(opened, file);
-}
-
-/// Returns true if a process that this one may inspect has `file` open.
-bool is_seen_open(const struct stat& file) {
-  for (const fs::path& process : proc_entries("/proc"))
-    for (const fs::path& descriptor : proc_entries(process / "fd"))
-      if (refers_to(descriptor, file)) return true;
-  return false;
-}
-
-/// Returns the names of the descriptors from which the process has read some of `file`.
-std::set<fs::path> reading_descriptors(const fs::path& process, const struct stat& file) {
-  std::set<fs::path> names;
+/// Returns the descriptors that the process has for `file`, each with the offset up to which it has
+/// read. That is 0 for one that can only write.
+std::map<fs::path, off_t> read_offsets(const fs::path& process, const struct stat& file) {
+  std::map<fs::path, off_t> offsets;
   for (const fs::path& descriptor : proc_entries(process / "fd")) {
-    if (!refers_to(descriptor, file)) continue;
+    struct stat opened;
+    if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
     // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
     std::ifstream info(process / "fdinfo" / descriptor.filename());
     std::string label;
     off_t position = 0;
     int flags = 0;
     info >> label >> position >> label >> std::oct >> flags;
-    if (info && (flags & O_ACCMODE) != O_WRONLY && position > 0)
-      names.insert(descriptor.filename());
+    if (info) offsets[descriptor.filename()] = (flags & O_ACCMODE) == O_WRONLY ? 0 : position;
   }
-  return names;
+  return offsets;
 }
 
-/// Returns true if an earlier command of this pipeline is seen reading `file`.
-bool feeds_stdin(const struct stat& file) {
-  // The whole pipeline has inherited these descriptors from its shell, so they prove nothing.
-  const std::set<fs::path> inherited = reading_descriptors("/proc/self", file);
-  const std::vector<fs::path> processes = proc_entries("/proc");
+/// Returns the pipes that the process has open for `access`, which is owner_read or owner_write.
+std::vector<fs::path> pipes_of(const fs::path& process, fs::perms access) {
+  std::vector<fs::path> pipes;
   std::error_code error;
+  for (const fs::path& descriptor : proc_entries(process / "fd")) {
+    // The link's permissions show how the descriptor was opened.
+    const fs::perms mode = fs::symlink_status(descriptor, error).permissions();
+    if ((mode & access) != fs::perms::none && fs::is_fifo(descriptor, error))
+      pipes.push_back(fs::read_symlink(descriptor, error));
+  }
+  return pipes;
+}
+
+/// Returns the processes that write to stdin, directly or through further pipes.
+std::vector<fs::path> producers() {
+  std::vector<fs::path> others = proc_entries("/proc"), found;
+  std::error_code error;
+  // The other end of a socket is unknown, so any process may have it.
+  if (fs::is_socket("/proc/self/fd/0", error)) return others;
   std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
-  const bool is_socket = fs::is_socket("/proc/self/fd/0", error);
-  for (size_t i = 0; i < pipes.size(); ++i) {
-    if (pipes[i].empty()) continue;
-    for (const fs::path& process : processes) {
-      // The other end of a socket is unknown, so any process may have it.
-      if (!is_socket && fs::read_symlink(process / "fd/1", error) != pipes[i]) continue;
-      if (!std::ranges::includes(inherited, reading_descriptors(process, file))) return true;
-      if (is_socket) continue;
-      for (const fs::path& descriptor : proc_entries(process / "fd")) {
-        // The link's permissions show how the descriptor was opened.
-        const fs::perms mode = fs::symlink_status(descriptor, error).permissions();
-        if ((mode & fs::perms::owner_read) == fs::perms::none || !fs::is_fifo(descriptor, error))
-          continue;
-        fs::path earlier = fs::read_symlink(descriptor, error);
-        if (std::ranges::find(pipes, earlier) == pipes.end()) pipes.push_back(std::move(earlier));
-      }
+  while (!pipes.empty()) {
+    const std::vector<fs::path> later = std::exchange(pipes, {});
+    std::erase_if(others, [&](const fs::path& process) {
+      const std::vector<fs::path> written = pipes_of(process, fs::perms::owner_write);
+      if (std::ranges::find_first_of(written, later) == written.end()) return false;
+      found.push_back(process);
+      std::ranges::copy(pipes_of(process, fs::perms::owner_read), std::back_inserter(pipes));
+      return true;
+    });
+  }
+  return found;
+}
+
+/// What /proc shows of a file's use, from the least to the most telling. It does not show the
+/// processes of other users and containers.
+enum class SeenUse : uint8_t { none, open, partly_read, feeds_stdin };
+
+SeenUse seen_use(const struct stat& file) {
+  const std::vector<fs::path> upstream = producers();
+  // The whole pipeline has inherited these descriptors from its shell.
+  const std::map<fs::path, off_t> inherited = read_offsets("/proc/self", file);
+  SeenUse use = SeenUse::none;
+  for (const fs::path& process : proc_entries("/proc")) {
+    const bool is_producer = std::ranges::find(upstream, process) != upstream.end();
+    for (const auto& [name, offset] : read_offsets(process, file)) {
+      if (offset > 0 && is_producer && !inherited.contains(name)) return SeenUse::feeds_stdin;
+      const bool is_partly_read = offset > 0 && offset < file.st_size;
+      use = std::max(use, is_partly_read ? SeenUse::partly_read : SeenUse::open);
     }
   }
-  return false;
+  return use;
 }
 
 /// Such a path would go on naming the old file if that were replaced.
@@ -99,19 +115,26 @@ bool names_descriptor(const std::string& path) {
   return path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/");
 }
 
-bool holds_rejects(const std::string& path) {
+bool holds_other_data(const std::string& path) {
+  std::ifstream file(path);
   std::string start(kRejectStart.size(), '\0');
-  std::ifstream(path).read(start.data(), std::ssize(start));
-  return start == kRejectStart;
+  (file >> std::ws).read(start.data(), std::ssize(start));
+  return file.gcount() > 0 && start != kRejectStart;
 }
 
-/// Empties the file if the kernel confirms that no process, not even this one, has it open. Only
-/// then does it grant a write lease, which also delays any open(2) until the file is empty.
-bool empty_if_unused(const std::string& path) {
+/// What the kernel tells of a file's use by any process, this one included.
+enum class KnownUse : uint8_t { none, open, locked, unknown };
+
+/// Asks for a write lease, which only the file's owner gets, and only if the file is not open. If
+/// it is granted and `empty` is set, the file is emptied, while the lease delays any open(2).
+KnownUse known_use(const std::string& path, bool empty) {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   // The holder of a lease is told of such an open(2), by default with the fatal SIGIO.
-  return file.valid() && ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 &&
-         ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0 && ::ftruncate(file.get(), 0) == 0;
+  if (!file.valid() || ::fcntl(file.get(), F_SETSIG, SIGURG) != 0) return KnownUse::unknown;
+  if (::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0)
+    return !empty || ::ftruncate(file.get(), 0) == 0 ? KnownUse::none : KnownUse::unknown;
+  if (errno != EAGAIN) return KnownUse::unknown;
+  return ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? KnownUse::open : KnownUse::locked;
 }
 
 Status copy_contents(const std::string& path, File& to) {
@@ -156,16 +179,19 @@ Result<std::string> save_copy(const std::string& path, const fs::path& real) {
 }
 
 /// Puts a new file at `path`, which is empty unless `keep_contents`. The readers of the old file
-/// are then neither cut off nor fed this run's rejects. Returns false if that is not possible.
-Result<bool> replace(const fs::path& path, const struct stat& old, bool keep_contents) {
+/// are then neither cut off nor fed this run's rejects. Returns false if that is not possible,
+/// or would change the file's owner, group or links although it is not `required`.
+Result<bool> replace(const fs::path& path, const struct stat& old, bool keep_contents,
+                     bool required) {
+  if (!required && old.st_nlink > 1) return false;
   const Result<std::string> fresh = create_file(prefix_beside(path), keep_contents ? path : "");
   if (!fresh) return false;
   // Only root may keep another user's ownership. The group's rights are not for another group.
-  const bool has_group = ::chown(fresh->c_str(), old.st_uid, old.st_gid) == 0 ||
-                         ::chown(fresh->c_str(), ::geteuid(), old.st_gid) == 0;
+  const bool has_both = ::chown(fresh->c_str(), old.st_uid, old.st_gid) == 0;
+  const bool has_group = has_both || ::chown(fresh->c_str(), ::geteuid(), old.st_gid) == 0;
   ::chmod(fresh->c_str(), old.st_mode & (has_group ? 0777 : 0707));
   PosixFileSystem files;
-  if (!files.rename(*fresh, path)) {
+  if (!(required || has_both) || !files.rename(*fresh, path)) {
     ::unlink(fresh->c_str());
     return false;
   }
@@ -190,19 +216,22 @@ Result<std::string> protect_input(const std::string& path, const struct stat& st
   std::string copy;
   if (!append) {
     KV_ASSIGN(copy, save_copy(path, real));
-    if (empty_if_unused(path)) return copy;
   }
-  // A process that follows or locks a file of rejects must go on seeing it. In any other case the
-  // file may be open in a reader that cannot be inspected, which must not be cut off within a line.
-  const bool may_stay = append || (is_seen_open(status) && (!has_name || holds_rejects(path)));
-  const bool is_read = feeds_stdin(status);
-  if (may_stay && !is_read) return copy;
-  if (has_name) {
-    KV_ASSIGN(const bool is_replaced, replace(real, status, append));
+  const KnownUse known = known_use(path, !append);
+  if (known == KnownUse::none) return copy;
+  // A reader that is cut off within a line may pass on part of a key or value. But a process that
+  // only follows or locks a file of rejects must go on seeing it.
+  const bool has_other_data = has_name && !append && holds_other_data(path);
+  const SeenUse seen = seen_use(status);
+  const bool required = has_other_data || seen >= SeenUse::partly_read;
+  const bool has_unseen_user = known == KnownUse::open && seen == SeenUse::none;
+  if (has_name && (required || has_unseen_user)) {
+    KV_ASSIGN(const bool is_replaced, replace(real, status, append, required));
     if (is_replaced) return copy;
   }
+  if (!required) return copy;
   if (!copy.empty()) ::unlink(copy.c_str());
-  if (is_read) return fail(is_input(path));
+  if (seen == SeenUse::feeds_stdin) return fail(is_input(path));
   return fail(ErrorKind::invalid, path +
                                       ": cannot be replaced, and another process may be reading "
                                       "it: empty it, or choose another rejects file");
