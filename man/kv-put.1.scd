@@ -130,17 +130,15 @@ records time out when many large values suddenly follow small ones.
 	it, so it may then list records that have since been stored.
 
 	Do not pipe _FILE_ into the command that overwrites it: if the pipeline opens it late, it finds no records. Because _FILE_
-	may hold their only copy, a command whose stdin is a pipe saves them first, and names the copy in a warning. The copy of
+	may hold their only copy, a command whose stdin is a pipe or socket saves them first, and names the copy in a warning. The copy of
 	_dir/bad_ is _dir/.bad.old-XXXXXX_, or else a file in *$TMPDIR* or _/tmp_. If none can be written, the command exits 8. Each run
 	makes its own copy, which you must delete. A job avoids that by moving _FILE_ away before the next run.
 
-	So that a reader is not cut off within a line, a new file takes the place of _FILE_ if the pipeline is seen reading it, if a
-	process is seen halfway through it, or if it holds other data than rejects and may be open. Links and locks stay with the old
-	file, and the owner may change. If _FILE_ cannot be replaced, the command exits 2.
-
-	The processes of other users and containers cannot be seen. If only they have your _FILE_ open, and do not lock it, it is
-	replaced too, provided that it keeps its owner, group and links. A follower of that kind, or any follower if stdin is a
-	socket, must reopen _FILE_, as *tail -F* does. In all other cases _FILE_ is emptied in place, also under an unseen reader.
+	A reader that is cut off within a line could pass on a wrong key or value. So if _FILE_ is open or is not yours, and the
+	pipeline may be reading it, a new file takes its place. Links and locks stay with the old one, and the owner may change. If
+	that fails, the command exits 2. The pipeline may be reading _FILE_ if _/proc_ shows so, or if the input comes from a socket,
+	another user or another container. _FILE_ may also be replaced if only another user or container has it open. So follow it
+	with *tail -F*, and lock a separate file. A reader behind a server, as with *docker exec* or NFS, can go unnoticed.
 
 ; include resume
 

@@ -777,59 +777,60 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
   start_producer 'cat bad'
   assert_exit 2 kv-del - --rejects /dev/fd/9 <&7 9>>bad
   exec 7<&-
-  assert_message 'the rejects file is the input'
+  assert_message 'the rejects file may be the input'
   cmp original bad
   assert_equal "$(find . -name '.bad.*')" ''
 }
 
-# Starts a producer that has printed half of the file $1, and prints the rest once a command has
-# emptied that path. Meanwhile its descriptor is in transit in a socket, where /proc does not show it.
-start_unseen_producer() {
-  start_producer "python3 -c '
-import os, socket, sys, time
-path = sys.argv[1]
-sender, receiver = socket.socketpair()
-with open(path, \"rb\", buffering=0) as file:
-    start = file.read(os.path.getsize(path) // 2)
-    socket.send_fds(sender, [b\"x\"], [file.fileno()])
-os.write(1, start)
-deadline = time.monotonic() + 30
-while os.path.getsize(path) and not os.path.exists(\"stop\") and time.monotonic() < deadline:
-    time.sleep(0.02)
-os.write(1, os.read(socket.recv_fds(receiver, 1, 1)[1][0], 65536))' $1 | stdbuf -oL cut -d '\"' -f 6"
+# delete_beside_hidden_reader FILE PRODUCER: pipes the keys of FILE to kv-del. In the command line PRODUCER, `hidden`
+# prints half of FILE, and the rest once that path is empty. kv-del may not inspect it, as if it ran under sudo.
+delete_beside_hidden_reader() {
+  local unprivileged=()
+  ((EUID != 0)) || unprivileged=(setpriv --bounding-set -sys_ptrace)
+  cat >hidden <<'EOF'
+#!/usr/bin/env python3
+import ctypes, os, time
+PR_SET_DUMPABLE = 4
+ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)
+path = os.environ["FILE"]
+with open(path, "rb", buffering=0) as file:
+    os.write(1, file.read(os.path.getsize(path) // 2))
+    open("begun", "w").close()
+    deadline = time.monotonic() + 30
+    while os.path.getsize(path) and not os.path.exists("ended") and time.monotonic() < deadline:
+        time.sleep(0.02)
+    os.write(1, file.read())
+EOF
+  chmod +x hidden
+  rm -f begun ended
+  # shellcheck disable=SC2016 # The inner shell expands these.
+  FILE=$1 PATH=$PWD:$PATH "${unprivileged[@]}" bash -c "$2"' | {
+    until [[ -e begun ]] || ((SECONDS > 30)); do sleep 0.02; done
+    trap "touch ended" EXIT
+    kv-del - --rejects "$FILE"
+  }' </dev/null
 }
 
-@test "a key is not cut short under a reader of the rejects file that cannot be seen" {
+@test "a key is not cut short under a reader of the rejects file that cannot be inspected" {
   use_shared_cluster 1 --partitions 8
-  local format count
-  for format in '{"record":1,"key":"user:%060g"}' 'user:%060g'; do
-    for count in 3 301; do
-      seq -f "$format" "$count" >bad
-      start_unseen_producer bad
-      assert_exit 0 kv-del - --rejects bad <&7
-      exec 7<&-
-      grep -q "read $count, deleted $count" err
-    done
+  local producer
+  for producer in hidden 'hidden | cat' '{ hidden; true; }'; do
+    seq -f 'user:%060g' 3 >bad
+    # Neither a lock nor a process that is seen to have the file open keeps it in place.
+    exec 9<bad
+    flock 9
+    assert_exit 0 delete_beside_hidden_reader bad "$producer"
+    exec 9<&-
+    grep -q 'read 3, deleted 3' err
   done
-
-  # A process that follows a file with other data does not keep it in place.
-  seq -f 'user:%060g' 3 >bad
-  start_unseen_producer bad
-  assert_exit 0 kv-del - --rejects bad <&7 9<bad
-  exec 7<&-
-  grep -q 'read 3, deleted 3' err
 
   # This name is too long for a new file beside it.
   local long
   long=$(printf '%0250d' 0)
   seq -f 'user:%060g' 3 | tee original >"$long"
-  start_unseen_producer "$long"
-  TMPDIR=$PWD assert_exit 2 kv-del - --rejects "$long" <&7
-  assert_message 'another process may be reading it'
+  TMPDIR=$PWD assert_exit 2 delete_beside_hidden_reader "$long" 'hidden 2>/dev/null'
+  assert_message 'may be the input, and cannot be replaced'
   cmp original "$long"
-  touch stop
-  assert_equal "$(wc -l <&7)" 3
-  exec 7<&-
 }
 
 @test "a program that reads the rejects file and starts the command is not cut off" {
@@ -873,6 +874,7 @@ sys.exit(subprocess.call(sys.argv[3:]))' "$@"
 
 @test "a rejects file keeps its lock, links and owner under a process that cannot be seen" {
   use_shared_cluster 1 --partitions 8
+  exec </dev/null
   local inode
   echo '{"record":1}' | tee original >bad
   inode=$(stat -c %i bad)
@@ -900,25 +902,30 @@ sys.exit(subprocess.call(sys.argv[3:]))' "$@"
   assert_equal "$(jq .record bad)" $'1\n2'
 }
 
-@test "a rejects file that no process has open is emptied in place" {
+@test "a rejects file that no process has open is emptied in place, wherever the input comes from" {
   use_shared_cluster 1 --partitions 8
   seq 5000 >bad
   ln bad link
-  assert_exit 2 kv-put --tsv --rejects bad < <(echo 'no tab')
+  assert_exit 2 python3 -c '
+import socket, subprocess, sys
+ours, theirs = socket.socketpair()
+ours.sendall(b"no tab\n")
+ours.close()
+sys.exit(subprocess.call(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs))'
   assert_equal "$(jq -r .raw link)" 'no tab'
 }
 
 @test "a process that follows or locks the rejects file sees the new rejects" {
   use_shared_cluster 1 --partitions 8
-  local earlier
-  for earlier in '{"record":1}' ''; do
-    echo "$earlier" >bad
-    exec 8<bad 9<bad
-    read -r -u 8
-    assert_exit 2 kv-put --tsv --rejects bad < <(await 30 test ! -s bad && echo 'no tab')
-    assert_equal "$(jq -r .raw <&9)" 'no tab'
-    exec 8<&- 9<&-
-  done
+  exec </dev/null
+  jq -nc 'range(2) | {record: .}' >bad
+  exec 8<bad 9<bad 6<bad
+  cat <&8
+  # The pipeline does not have this descriptor, which stands for a pager.
+  read -r -u 6
+  assert_exit 2 kv-put --tsv --rejects bad < <(exec 6<&- && await 30 test ! -s bad && echo 'no tab')
+  assert_equal "$(jq -r .raw <&9)" 'no tab'
+  exec 6<&- 8<&- 9<&-
 }
 
 @test "--resume retries a record that did not fit into the rejects file" {
@@ -938,6 +945,7 @@ sys.exit(subprocess.call(sys.argv[3:]))' "$@"
 
 @test "the records of a rejects file are kept if the pipeline reads it too late" {
   use_shared_cluster 1 --partitions 8
+  exec </dev/null
   jq -nc 'range(200) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
   assert_exit 0 kv-put --jsonl --rejects bad < <(echo '{"key":"new","value":"v"}' && await 30 test ! -s bad && cat bad)
   local copy

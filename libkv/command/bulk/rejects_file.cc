@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -57,69 +58,77 @@ std::map<fs::path, off_t> read_offsets(const fs::path& process, const struct sta
   return offsets;
 }
 
-/// Returns the pipes that the process has open for `access`, which is owner_read or owner_write.
+/// Returns the descriptors of the process that are pipes, open for owner_read or for owner_write.
 std::vector<fs::path> pipes_of(const fs::path& process, fs::perms access) {
-  std::vector<fs::path> pipes;
-  std::error_code error;
-  for (const fs::path& descriptor : proc_entries(process / "fd")) {
+  std::vector<fs::path> pipes = proc_entries(process / "fd");
+  std::erase_if(pipes, [access](const fs::path& descriptor) {
     // The link's permissions show how the descriptor was opened.
+    std::error_code error;
     const fs::perms mode = fs::symlink_status(descriptor, error).permissions();
-    if ((mode & access) != fs::perms::none && fs::is_fifo(descriptor, error))
-      pipes.push_back(fs::read_symlink(descriptor, error));
-  }
+    return (mode & access) == fs::perms::none || !fs::is_fifo(descriptor, error);
+  });
   return pipes;
 }
 
-/// Returns the processes that write to stdin, directly or through further pipes.
-std::vector<fs::path> producers() {
-  std::vector<fs::path> others = proc_entries("/proc"), found;
-  std::error_code error;
-  // The other end of a socket is unknown, so any process may have it.
-  if (fs::is_socket("/proc/self/fd/0", error)) return others;
-  std::vector<fs::path> pipes{fs::read_symlink("/proc/self/fd/0", error)};
-  while (!pipes.empty()) {
-    const std::vector<fs::path> later = std::exchange(pipes, {});
-    std::erase_if(others, [&](const fs::path& process) {
-      const std::vector<fs::path> written = pipes_of(process, fs::perms::owner_write);
-      if (std::ranges::find_first_of(written, later) == written.end()) return false;
-      found.push_back(process);
-      std::ranges::copy(pipes_of(process, fs::perms::owner_read), std::back_inserter(pipes));
-      return true;
-    });
-  }
-  return found;
+bool has_writer(int pipe) {
+  pollfd state{.fd = pipe, .events = POLLIN, .revents = 0};
+  return pipe >= 0 && ::poll(&state, 1, 0) >= 0 && (state.revents & POLLHUP) == 0;
 }
 
-/// What /proc shows of a file's use, from the least to the most telling. It does not show the
-/// processes of other users and containers.
-enum class SeenUse : uint8_t { none, open, partly_read, feeds_stdin };
+/// Returns true if this process may not inspect a child of `process`, such as sudo.
+bool has_hidden_child(const fs::path& process) {
+  std::ifstream children(process / "task" / process.filename() / "children");
+  for (std::string child; children >> child;) {
+    std::error_code error;
+    if (fs::read_symlink("/proc/" + child + "/cwd", error).empty() &&
+        error == std::errc::permission_denied)
+      return true;
+  }
+  return false;
+}
 
-SeenUse seen_use(const struct stat& file) {
-  const std::vector<fs::path> upstream = producers();
+/// Returns true if a process that writes to stdin, directly or through further pipes, is reading
+/// `file`, or cannot be inspected because it is behind a socket, or belongs to another user or
+/// container.
+bool may_feed_stdin(const struct stat& file) {
+  std::error_code error;
   // The whole pipeline has inherited these descriptors from its shell.
   const std::map<fs::path, off_t> inherited = read_offsets("/proc/self", file);
-  SeenUse use = SeenUse::none;
+  std::multimap<fs::path, fs::path> writers;
   for (const fs::path& process : proc_entries("/proc")) {
-    const bool is_producer = std::ranges::find(upstream, process) != upstream.end();
-    for (const auto& [name, offset] : read_offsets(process, file)) {
-      if (offset > 0 && is_producer && !inherited.contains(name)) return SeenUse::feeds_stdin;
-      const bool is_partly_read = offset > 0 && offset < file.st_size;
-      use = std::max(use, is_partly_read ? SeenUse::partly_read : SeenUse::open);
+    for (const fs::path& pipe : pipes_of(process, fs::perms::owner_write))
+      writers.emplace(fs::read_symlink(pipe, error), process);
+  }
+  std::set<fs::path> visited;
+  std::vector<fs::path> pipes{"/proc/self/fd/0"};
+  for (size_t i = 0; i < pipes.size(); ++i) {
+    const auto [first, last] = writers.equal_range(fs::read_symlink(pipes[i], error));
+    if (first == last) {
+      // A pipe that cannot be opened is not this pipeline's. For example, cron has made it.
+      const Descriptor pipe(i == 0 ? ::dup(0) : ::open(pipes[i].c_str(), O_RDONLY | O_NONBLOCK));
+      if (has_writer(pipe.get())) return true;
+    }
+    for (auto writer = first; writer != last; ++writer) {
+      const fs::path& process = writer->second;
+      if (!visited.insert(process).second) continue;
+      if (has_hidden_child(process)) return true;
+      for (const auto& [name, offset] : read_offsets(process, file))
+        if (offset > 0 && (offset < file.st_size || !inherited.contains(name))) return true;
+      std::ranges::copy(pipes_of(process, fs::perms::owner_read), std::back_inserter(pipes));
     }
   }
-  return use;
+  return false;
+}
+
+bool is_seen_open(const struct stat& file) {
+  return std::ranges::any_of(proc_entries("/proc"), [&file](const fs::path& process) {
+    return !read_offsets(process, file).empty();
+  });
 }
 
 /// Such a path would go on naming the old file if that were replaced.
 bool names_descriptor(const std::string& path) {
   return path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/");
-}
-
-bool holds_other_data(const std::string& path) {
-  std::ifstream file(path);
-  std::string start(kRejectStart.size(), '\0');
-  (file >> std::ws).read(start.data(), std::ssize(start));
-  return file.gcount() > 0 && start != kRejectStart;
 }
 
 /// What the kernel tells of a file's use by any process, this one included.
@@ -199,10 +208,6 @@ Result<bool> replace(const fs::path& path, const struct stat& old, bool keep_con
   return true;
 }
 
-Error is_input(const std::string& path) {
-  return {ErrorKind::invalid, path + ": the rejects file is the input: choose another file"};
-}
-
 /// Prepares for writing to the file at `path` although it may feed stdin. Returns the path of a
 /// copy of its records, or an empty string if the run will only `append`.
 Result<std::string> protect_input(const std::string& path, const struct stat& status, bool append) {
@@ -220,21 +225,18 @@ Result<std::string> protect_input(const std::string& path, const struct stat& st
   const KnownUse known = known_use(path, !append);
   if (known == KnownUse::none) return copy;
   // A reader that is cut off within a line may pass on part of a key or value. But a process that
-  // only follows or locks a file of rejects must go on seeing it.
-  const bool has_other_data = has_name && !append && holds_other_data(path);
-  const SeenUse seen = seen_use(status);
-  const bool required = has_other_data || seen >= SeenUse::partly_read;
-  const bool has_unseen_user = known == KnownUse::open && seen == SeenUse::none;
+  // only follows or locks the file should go on seeing it. One that cannot be seen may do either.
+  const bool has_unseen_user = known == KnownUse::open && !is_seen_open(status);
+  const bool required = may_feed_stdin(status);
   if (has_name && (required || has_unseen_user)) {
     KV_ASSIGN(const bool is_replaced, replace(real, status, append, required));
     if (is_replaced) return copy;
   }
   if (!required) return copy;
   if (!copy.empty()) ::unlink(copy.c_str());
-  if (seen == SeenUse::feeds_stdin) return fail(is_input(path));
   return fail(ErrorKind::invalid, path +
-                                      ": cannot be replaced, and another process may be reading "
-                                      "it: empty it, or choose another rejects file");
+                                      ": the rejects file may be the input, and cannot be "
+                                      "replaced: empty it, or choose another file");
 }
 
 }  // namespace
@@ -246,7 +248,8 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   if (exists && !S_ISREG(rejects.st_mode))
     return fail(ErrorKind::invalid, path + ": is not a regular file, which --rejects needs");
   const bool may_be_input = exists && ::fstat(0, &input) == 0;
-  if (may_be_input && is_same_file(input, rejects)) return fail(is_input(path));
+  if (may_be_input && is_same_file(input, rejects))
+    return fail(ErrorKind::invalid, path + ": the rejects file is the input: choose another file");
   // A file that may not be written is not replaced either.
   auto file = PosixFileSystem().open(path, OpenMode::write);
   Result<std::string> copy = std::string();
