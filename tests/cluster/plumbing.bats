@@ -786,7 +786,7 @@ sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
 # prints half of FILE, and the rest once that path is empty. kv-del may not inspect it, as if it ran under sudo.
 delete_beside_hidden_reader() {
   local unprivileged=()
-  ((EUID != 0)) || unprivileged=(setpriv --bounding-set -sys_ptrace)
+  ((EUID != 0)) || unprivileged=(setpriv --bounding-set '-sys_ptrace,-dac_override,-dac_read_search')
   cat >hidden <<'EOF'
 #!/usr/bin/env python3
 import ctypes, os, time
@@ -824,6 +824,11 @@ EOF
     grep -q 'read 3, deleted 3' err
   done
 
+  # The filter's stdin is a pipe that kv-del may not open, as if root had made it.
+  seq -f 'user:%060g' 3 >bad
+  assert_exit 0 delete_beside_hidden_reader bad 'hidden | { chmod 0 /proc/self/fd/0 && exec cat; }' 9<bad
+  grep -q 'read 3, deleted 3' err
+
   # This name is too long for a new file beside it.
   local long
   long=$(printf '%0250d' 0)
@@ -842,21 +847,22 @@ EOF
   exec 9<&-
   grep -q 'read 300, deleted 300' err
 
-  # This one has read all of the file, and does not write to the command through its stdout.
+  # This one reads the file without moving its offset, and does not write to the command through its stdout.
   local channel
-  for channel in pipe socket; do
+  for channel in pipe socket 'socket and filter'; do
     head -n 1 original >bad
     assert_exit 2 python3 -c '
 import os, socket, subprocess, sys
 theirs, ours = os.pipe() if sys.argv[1] == "pipe" else [end.detach() for end in socket.socketpair()]
 with open("bad", "rb") as file:
-    file.read()
-    command = subprocess.Popen(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs)
+    os.pread(file.fileno(), 1000, 0)
+    start = "cat |" if "filter" in sys.argv[1] else "exec"
+    command = subprocess.Popen(f"{start} kv-put --tsv --rejects bad", shell=True, stdin=theirs)
     # This is more than the channel holds, so the command has begun when the call returns.
-    os.write(ours, (b"no tab" * 100 + b"\n") * 1000)
+    os.write(ours, (b"no tab" * 100 + b"\n") * 3000)
     os.close(ours)
     code = command.wait()
-    sys.exit(code if file.read() == b"" else 99)' "$channel"
+    sys.exit(99 if b"reason" in file.read() else code)' "$channel"
   done
 }
 

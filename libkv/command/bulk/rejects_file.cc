@@ -70,9 +70,10 @@ std::vector<fs::path> pipes_of(const fs::path& process, fs::perms access) {
   return pipes;
 }
 
-bool has_writer(int pipe) {
+/// Returns true also if `pipe` is invalid, since another user's pipe cannot be opened.
+bool may_have_writer(int pipe) {
   pollfd state{.fd = pipe, .events = POLLIN, .revents = 0};
-  return pipe >= 0 && ::poll(&state, 1, 0) >= 0 && (state.revents & POLLHUP) == 0;
+  return ::poll(&state, 1, 0) <= 0 || (state.revents & POLLHUP) == 0;
 }
 
 /// Returns true if this process may not inspect a child of `process`, such as sudo.
@@ -87,9 +88,9 @@ bool has_hidden_child(const fs::path& process) {
   return false;
 }
 
-/// Returns true if a process that writes to stdin, directly or through further pipes, is reading
-/// `file`, or cannot be inspected because it is behind a socket, or belongs to another user or
-/// container.
+/// Returns true if a process that writes to stdin, directly or through further pipes, may be
+/// reading `file`, or cannot be inspected because it is behind a socket, or belongs to another user
+/// or container.
 bool may_feed_stdin(const struct stat& file) {
   std::error_code error;
   // The whole pipeline has inherited these descriptors from its shell.
@@ -103,17 +104,19 @@ bool may_feed_stdin(const struct stat& file) {
   std::vector<fs::path> pipes{"/proc/self/fd/0"};
   for (size_t i = 0; i < pipes.size(); ++i) {
     const auto [first, last] = writers.equal_range(fs::read_symlink(pipes[i], error));
-    if (first == last) {
-      // A pipe that cannot be opened is not this pipeline's. For example, cron has made it.
+    // Only a stdin counts: other pipes come and go, as for a shell's command substitution.
+    if (first == last && pipes[i].filename() == "0") {
       const Descriptor pipe(i == 0 ? ::dup(0) : ::open(pipes[i].c_str(), O_RDONLY | O_NONBLOCK));
-      if (has_writer(pipe.get())) return true;
+      const bool has_exited = !pipe.valid() && errno == ENOENT;
+      if (!has_exited && may_have_writer(pipe.get())) return true;
     }
     for (auto writer = first; writer != last; ++writer) {
       const fs::path& process = writer->second;
       if (!visited.insert(process).second) continue;
       if (has_hidden_child(process)) return true;
       for (const auto& [name, offset] : read_offsets(process, file))
-        if (offset > 0 && (offset < file.st_size || !inherited.contains(name))) return true;
+        if (!inherited.contains(name) || (offset > 0 && offset < file.st_size)) return true;
+      if (fs::is_socket(process / "fd/0", error)) return true;
       std::ranges::copy(pipes_of(process, fs::perms::owner_read), std::back_inserter(pipes));
     }
   }
