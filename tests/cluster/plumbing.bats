@@ -814,7 +814,7 @@ EOF
 @test "a key is not cut short under a reader of the rejects file that cannot be inspected" {
   use_shared_cluster 1 --partitions 8
   local producer
-  for producer in hidden 'hidden | cat' '{ hidden; true; }'; do
+  for producer in hidden 'hidden | cat' '{ hidden; true; }' 'hidden | cat /dev/fd/5 5<&0 </dev/null'; do
     seq -f 'user:%060g' 3 >bad
     # Neither a lock nor a process that is seen to have the file open keeps it in place.
     exec 9<bad

@@ -70,6 +70,17 @@ std::vector<fs::path> pipes_of(const fs::path& process, fs::perms access) {
   return pipes;
 }
 
+/// Maps the name of each pipe to the processes that are seen to write to it.
+std::multimap<fs::path, fs::path> pipe_writers() {
+  std::multimap<fs::path, fs::path> writers;
+  std::error_code error;
+  for (const fs::path& process : proc_entries("/proc")) {
+    for (const fs::path& pipe : pipes_of(process, fs::perms::owner_write))
+      writers.emplace(fs::read_symlink(pipe, error), process);
+  }
+  return writers;
+}
+
 /// Returns true also if `pipe` is invalid, since another user's pipe cannot be opened.
 bool may_have_writer(int pipe) {
   pollfd state{.fd = pipe, .events = POLLIN, .revents = 0};
@@ -95,21 +106,20 @@ bool may_feed_stdin(const struct stat& file) {
   std::error_code error;
   // The whole pipeline has inherited these descriptors from its shell.
   const std::map<fs::path, off_t> inherited = read_offsets("/proc/self", file);
-  std::multimap<fs::path, fs::path> writers;
-  for (const fs::path& process : proc_entries("/proc")) {
-    for (const fs::path& pipe : pipes_of(process, fs::perms::owner_write))
-      writers.emplace(fs::read_symlink(pipe, error), process);
-  }
+  std::multimap<fs::path, fs::path> writers = pipe_writers();
   std::set<fs::path> visited;
   std::vector<fs::path> pipes{"/proc/self/fd/0"};
   for (size_t i = 0; i < pipes.size(); ++i) {
-    const auto [first, last] = writers.equal_range(fs::read_symlink(pipes[i], error));
-    // Only a stdin counts: other pipes come and go, as for a shell's command substitution.
-    if (first == last && pipes[i].filename() == "0") {
+    const fs::path pipe_name = fs::read_symlink(pipes[i], error);
+    if (error) continue;
+    if (!writers.contains(pipe_name)) {
       const Descriptor pipe(i == 0 ? ::dup(0) : ::open(pipes[i].c_str(), O_RDONLY | O_NONBLOCK));
-      const bool has_exited = !pipe.valid() && errno == ENOENT;
-      if (!has_exited && may_have_writer(pipe.get())) return true;
+      if (!pipe.valid() && errno == ENOENT) continue;
+      // The pipe may be newer than the list, as for a shell's command substitution.
+      writers = pipe_writers();
+      if (!writers.contains(pipe_name) && may_have_writer(pipe.get())) return true;
     }
+    const auto [first, last] = writers.equal_range(pipe_name);
     for (auto writer = first; writer != last; ++writer) {
       const fs::path& process = writer->second;
       if (!visited.insert(process).second) continue;
