@@ -137,10 +137,10 @@ records time out when many large values suddenly follow small ones.
 	A reader that is cut off within a line could pass on a wrong key or value. So if _FILE_ is open or is not yours, and the
 	pipeline may be reading it, a new file takes its place. Links and locks stay with the old one, and the owner may change. If
 	that fails, the command exits 2. The pipeline may be reading _FILE_ if one of its commands has opened it, runs as another user
-	or in another container, or can read from such a process, a socket or a named pipe. Under *cron* or *ssh*, begin the job with
-	*exec </dev/null*, so that their stdin does not count. _FILE_ may also be replaced if only another user or container has it
-	open. So follow it with *tail -F*, and lock a separate file. A reader behind a server, as with *docker exec* or NFS, can go
-	unnoticed.
+	or in another container, or can read from such a process, a named pipe or a socket, as any client of a server can. Under *cron*
+	or *ssh*, begin the job with *exec </dev/null*, so that their stdin does not count. _FILE_ may also be replaced if only another
+	user or container has it open. So follow it with *tail -F*, and lock a separate file. Over NFS, a reader on another host may
+	get an error when _FILE_ is replaced.
 
 ; include resume
 

@@ -803,11 +803,12 @@ with open(path, "rb", buffering=0) as file:
 EOF
   chmod +x hidden
   rm -f begun ended
+  export -f await
   # shellcheck disable=SC2016 # The inner shell expands these.
   FILE=$1 PATH=$PWD:$PATH "${unprivileged[@]}" bash -c "$2"' | {
-    until [[ -e begun ]] || ((SECONDS > 30)); do sleep 0.02; done
     trap "touch ended" EXIT
-    kv-del - --rejects "$FILE"
+    await 30 test -e begun &&
+      kv-del - --rejects "$FILE"
   }' </dev/null
 }
 
@@ -849,14 +850,16 @@ EOF
 
   # This one reads the file without moving its offset, and does not write to the command through its stdout.
   local channel
-  for channel in pipe socket 'socket and filter'; do
+  for channel in pipe socket filter client; do
     head -n 1 original >bad
     assert_exit 2 python3 -c '
 import os, socket, subprocess, sys
 theirs, ours = os.pipe() if sys.argv[1] == "pipe" else [end.detach() for end in socket.socketpair()]
 with open("bad", "rb") as file:
     os.pread(file.fileno(), 1000, 0)
-    start = "cat |" if "filter" in sys.argv[1] else "exec"
+    relay = "import os\nwhile data := os.read(5, 4096): os.write(1, data)"
+    client = f"python3 -c \"{relay}\" 5<&0 </dev/null |"
+    start = {"filter": "cat |", "client": client}.get(sys.argv[1], "exec")
     command = subprocess.Popen(f"{start} kv-put --tsv --rejects bad", shell=True, stdin=theirs)
     # This is more than the channel holds, so the command has begun when the call returns.
     os.write(ours, (b"no tab" * 100 + b"\n") * 3000)

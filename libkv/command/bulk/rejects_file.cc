@@ -40,20 +40,17 @@ std::vector<fs::path> proc_entries(const fs::path& directory) {
   return paths;
 }
 
-/// Returns the descriptors that the process has for `file`, each with the offset up to which it has
-/// read. That is 0 for one that can only write.
+/// Returns the descriptors that the process has for `file`, each with its offset.
 std::map<fs::path, off_t> read_offsets(const fs::path& process, const struct stat& file) {
   std::map<fs::path, off_t> offsets;
   for (const fs::path& descriptor : proc_entries(process / "fd")) {
     struct stat opened;
     if (::stat(descriptor.c_str(), &opened) != 0 || !is_same_file(opened, file)) continue;
-    // See proc(5): the first two lines are "pos:" in decimal and "flags:" in octal.
+    // See proc(5): the first line is "pos:" and the offset.
     std::ifstream info(process / "fdinfo" / descriptor.filename());
     std::string label;
     off_t position = 0;
-    int flags = 0;
-    info >> label >> position >> label >> std::oct >> flags;
-    if (info) offsets[descriptor.filename()] = (flags & O_ACCMODE) == O_WRONLY ? 0 : position;
+    if (info >> label >> position) offsets[descriptor.filename()] = position;
   }
   return offsets;
 }
@@ -99,6 +96,17 @@ bool has_hidden_child(const fs::path& process) {
   return false;
 }
 
+/// Returns true if the process may get its data from a server, as ssh and docker do. Its stderr,
+/// and a socket that this process has inherited too, do not count.
+bool has_own_socket(const fs::path& process) {
+  return std::ranges::any_of(proc_entries(process / "fd"), [](const fs::path& descriptor) {
+    std::error_code error;
+    return descriptor.filename() != "2" && fs::is_socket(descriptor, error) &&
+           fs::read_symlink(descriptor, error) !=
+               fs::read_symlink("/proc/self/fd" / descriptor.filename(), error);
+  });
+}
+
 /// Returns true if a process that writes to stdin, directly or through further pipes, may be
 /// reading `file`, or cannot be inspected because it is behind a socket, or belongs to another user
 /// or container.
@@ -123,10 +131,9 @@ bool may_feed_stdin(const struct stat& file) {
     for (auto writer = first; writer != last; ++writer) {
       const fs::path& process = writer->second;
       if (!visited.insert(process).second) continue;
-      if (has_hidden_child(process)) return true;
+      if (has_hidden_child(process) || has_own_socket(process)) return true;
       for (const auto& [name, offset] : read_offsets(process, file))
         if (!inherited.contains(name) || (offset > 0 && offset < file.st_size)) return true;
-      if (fs::is_socket(process / "fd/0", error)) return true;
       std::ranges::copy(pipes_of(process, fs::perms::owner_read), std::back_inserter(pipes));
     }
   }
@@ -144,14 +151,14 @@ bool names_descriptor(const std::string& path) {
   return path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/");
 }
 
-/// What the kernel tells of a file's use by any process, this one included.
+/// A file's use by any process, this one included, as the kernel reports it.
 enum class KnownUse : uint8_t { none, open, locked, unknown };
 
 /// Asks for a write lease, which only the file's owner gets, and only if the file is not open. If
 /// it is granted and `empty` is set, the file is emptied, while the lease delays any open(2).
 KnownUse known_use(const std::string& path, bool empty) {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  // The holder of a lease is told of such an open(2), by default with the fatal SIGIO.
+  // Such an open(2) sends a signal to the lease's holder, by default the fatal SIGIO.
   if (!file.valid() || ::fcntl(file.get(), F_SETSIG, SIGURG) != 0) return KnownUse::unknown;
   if (::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0)
     return !empty || ::ftruncate(file.get(), 0) == 0 ? KnownUse::none : KnownUse::unknown;
