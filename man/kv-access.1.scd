@@ -39,7 +39,8 @@ users may read. A file that root shares with another group by mode 640 keeps tha
 
 *alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
 are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
-as *kv-member*(1) does, and exit 0 even if a member still lacks it.
+as *kv-member*(1) does, and exit 4 if a coordinator that answers still lacks the map. A coordinator that knows of a newer map, but
+has failed to fetch it for the patience, refuses all requests that are made with clients' keys.
 
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
 While a member runs a version before 0.6.0, *remove* warns that the key is not remembered, unless it removes its own key. A *kv-access* of such a version readmits any key.
@@ -106,7 +107,8 @@ _ROLE_ is one of
 	No coordinator answered, or no majority of the voters: nothing was changed.
 
 *4*
-	No answer in time; the change may have been made. Check with *list*.
+	No answer in time; the change may have been made. Check with *list*. After *alter* or *remove*, this can also mean that the
+	change was made, but a coordinator does not enforce it yet. The message names its member; stop it, or see *kv-status*(1).
 
 ; include exit-denied
 

@@ -18,8 +18,9 @@ A backup holds a dump of each keyspace (*kv-dump*(1)), the keyspaces' settings, 
 not hold the cluster's secret key or the members' settings, so keep a copy of _/etc/kv_, too. The files (*kv-format*(5)) are not
 encrypted, and only their owner can read them. If root writes into another user's directory, that user becomes the owner.
 
-The cluster serves during a backup, and a concurrent write may or may not be included. For an exact backup, make the keyspace
-read-only first (*kv-keyspace*(1)).
+A complete backup has every write that was acknowledged with the keyspace's W before it began. With the default quorums, any one
+member may be down; *kv-dump*(1) has the exact rule. The cluster serves during a backup, and a concurrent write may or may not be
+included. For an exact backup, make the keyspace read-only first (*kv-keyspace*(1)).
 
 A backup is written to _DIR/.kv-backup-partial_, and gets its name once all of it is on disk. A failed or killed run leaves
 earlier backups intact, and the next run cleans up after it. Only one *kv-backup* at a time can write to a directory. For network
@@ -39,8 +40,8 @@ requests continue. A pause ends after 500 ms, also if *kv-backup* is killed, and
 timeout. All pauses together take at most a tenth of the time.
 
 Transactions cannot be kept whole if the coordinator or most replicas of a partition run a version before 0.5.0, or if
-*kv-backup* has not caught up after a minute plus three times the duration of its scan. It then still makes the backup, and
-warns. So do *--list*, *--verify*, *kv-restore* and *kv-dump* when they read it, or read transactions that 0.4.0 has saved.
+*kv-backup* has not caught up after a minute plus three times the duration of its scan. The keyspace is then incomplete (see
+below). The commands that read a backup also warn of transactions that 0.4.0 has saved.
 
 ## Incremental backups
 
@@ -56,11 +57,18 @@ full dump and 64 KiB. It is also saved in full, with a warning, if the earlier f
 
 An incremental backup has no _NAME.dump_ files; use *kv-dump --from*. Version 0.3.0 reads only full backups of all keyspaces.
 
-## When a keyspace cannot be saved
+## Incomplete and missing keyspaces
 
-A keyspace cannot be read if too many replicas are down or refilling, or if it is emptied or recreated meanwhile. *kv-backup*
-then saves the others, records what the backup lacks, and exits with the code of the failure. If it can read none, it makes no
-backup. A keyspace that is dropped meanwhile or left out by an option is also recorded as lacking, but is not a failure.
+If too many members are down or refilling for a complete copy, *kv-backup* saves what it can read, which needs one replica of each
+partition. It marks the keyspace as *incomplete*, and exits 3. It does the same if it cannot keep the transactions whole. *--list*,
+*--verify*, *kv-restore* and *kv-dump --from* warn of such a keyspace. Make another backup once the cluster has recovered.
+
+A keyspace cannot be saved at all if some partition has no readable replica, or if it is emptied or recreated meanwhile.
+*kv-backup* then saves the others, records what the backup lacks, and exits with the code of the failure. If it can read none, it
+makes no backup. A keyspace that is dropped meanwhile or left out by an option is also recorded as lacking, but is not a failure.
+
+A coordinator of version 0.6.0 or earlier cannot check that a backup is complete. *kv-backup* then warns, but does not mark the
+backup. Those versions cannot read a backup that is marked as lacking writes.
 
 # CHOOSING A BACKUP
 
@@ -103,8 +111,7 @@ ReadWritePaths=/srv/backups/kv
 
 	- The newest _N_ whole backups. They are verified; a damaged one causes a warning, and does not count.
 	- The newest _N_ backups of each keyspace, however many later runs lack it. An excluded keyspace keeps its last one, and a
-	  dropped one has none after _N_ more runs.
-	- The last backup of a keyspace with whole transactions.
+	  dropped one has none after _N_ more runs. An incomplete copy of a keyspace never displaces a complete one.
 	- Backups that are being read, those of other clusters, and those whose _MANIFEST_ or _cluster.map_ cannot be read.
 
 	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns, and retries once. It never
@@ -118,24 +125,31 @@ ReadWritePaths=/srv/backups/kv
 	Leave this keyspace out. The option may be repeated.
 
 *--whole-transactions*
-	Treat a keyspace whose transactions cannot be kept whole as unreadable (exit 3). With *--verify*, exit 1 for such a keyspace.
+	Do not save a keyspace whose transactions cannot be kept whole (exit 3). With *--verify*, also exit 1 for transactions that
+	0.4.0 has saved.
+
+; include r
+	An incomplete backup then exits 0 with a warning, and is still marked.
+
+*--sloppy*
+	Also count fallbacks and refilling replicas towards R. As with *--r*, an incomplete backup exits 0.
 
 *--quiet*
 	Print only warnings and errors, and the output of *--json*.
 
 *--list*
 	List the backups in _DIR_, oldest first, without a cluster and without verifying them. NEW is the size of the data that a
-	backup has written itself. LACKS names the missing keyspaces, with the reasons. _NAME:whole-transactions_ means that the
-	keyspace was saved, but its transactions were not kept whole.
+	backup has written itself. LACKS names the missing keyspaces, with the reasons. _NAME:incomplete_ means that the
+	keyspace was saved, but may lack acknowledged writes, and _NAME:whole-transactions_ that its transactions were not kept whole.
 
 *--verify*
 	Check all checksums of a backup, without a cluster.
 
 *--json*
 	Print an object with _path_, _time_ (the start), _cluster_ (the id), _clients_ (their number), _incremental_, _new\_bytes_,
-	and the arrays _keyspaces_ and _lacks_. An entry of _keyspaces_ has _name_, _keys_ and, with transactions, the boolean
-	_whole\_transactions_. An entry of _lacks_ has _name_ and _reason_. With *--list*, print an array of these objects; that of
-	an unreadable backup has only _path_ and _error_.
+	and the arrays _keyspaces_ and _lacks_. An entry of _keyspaces_ has _name_, _keys_, the boolean _complete_ and, with
+	transactions, the boolean _whole\_transactions_. An entry of _lacks_ has _name_ and _reason_. With *--list*, print an array of
+	these objects; that of an unreadable backup has only _path_ and _error_.
 
 ; include endpoint
 
@@ -149,17 +163,18 @@ ReadWritePaths=/srv/backups/kv
 # EXIT STATUS
 
 *0*
-	The backup is complete, or *--verify* found its files undamaged.
+	The backup is complete, or *--r* or *--sloppy* has accepted an incomplete one. With *--verify*: it is complete and undamaged.
 
 *1*
-	With *--verify*: the files are sound, but the backup lacks a keyspace that could not be read, or fails *--whole-transactions*.
+	With *--verify*: the files are sound, but a keyspace is incomplete, could not be saved, or fails *--whole-transactions*.
 
 *2*
 	The usage or a setting is wrong, a keyspace of *--keyspace* does not exist, _DIR_ is itself a backup, or another *kv-backup*
 	is writing there. With *--verify*: _DIR_ has no backup, the newest is uncertain, or a newer version wrote the backup.
 
 *3*
-	Too few replicas answered, a keyspace was emptied or recreated meanwhile, or *--whole-transactions* could not be met.
+	A keyspace is incomplete or missing, because too few members answered, its transactions could not be kept whole, or it was
+	emptied or recreated meanwhile.
 
 *6*
 	Too many replicas found their data corrupt. With *--verify*: a file of the backup is damaged or missing. With *--list*: a

@@ -21,8 +21,9 @@ live replicas and fallbacks do not suffice, so the death of a kv-gossip makes no
 the kv-node as up, it must answer within 200 ms, or 800 ms for a scan's page.
 
 The coordinator answers _no\_map_, and clients retry, before it has a cluster map, while it is displaced (*kv-gossip*(8)), and
-once it knows that its member was declared dead. In a cluster of three or more, it answers _busy_ for up to two seconds after its
-member's start, until it knows the cluster's time.
+once it knows that its member was declared dead. Clients with their own keys also get that answer if it has failed for the patience
+to fetch a newer map, which might revoke their keys. In a cluster of three or more, it answers _busy_ for up to two seconds after
+its member's start, until it knows the cluster's time.
 
 # OVERLOAD
 

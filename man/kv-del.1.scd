@@ -96,7 +96,8 @@ With several keys, the code describes those that failed; the others are deleted.
 	You did not confirm *--prefix*, and nothing was deleted.
 
 *2*
-	Invalid usage, setting or input, no such keyspace, a limit exceeded, W above N, or a damaged context.
+	Invalid usage, setting or input, no such keyspace, a limit exceeded, W above N, _local-quorum_ in a data centre without
+	replicas, or a damaged context.
 
 *3*
 	Unavailable: the key was not deleted. It is safe to retry.

@@ -28,16 +28,25 @@ A key that exists the whole time is included exactly once. *kv-dump* needs about
 Always check the exit code, with *pipefail* in a pipeline: a failed run leaves a truncated dump, which *kv-restore* reports as an
 error.
 
-## Which replicas are read
+## Complete and incomplete dumps
 
-*kv-dump* merges all replicas that it can reach. Unlike *kv-scan*(1), it is *strict* by default: R of each key's own replicas
-must answer, have all their data, and be on members whose start the voters have confirmed. Otherwise it exits 3, because the
-newest keys could be missing without any sign. Two options rescue data from a cluster that cannot be repaired:
+A dump is *complete* if it has every write that was acknowledged with the keyspace's W before it began. *kv-dump* reads the hints
+of all members, and then all replicas, whatever the keyspace's R is. It exits 3 if the members that it could not read could have
+acknowledged a write on their own. In a sloppy keyspace, those include fallbacks and leaving members. With _local-quorum_, the
+majority of any one data centre is enough for a write. A replica that is refilling, or whose start the voters have not confirmed,
+counts as unread.
 
-- *--r 1* reads an unconfirmed replica if no other answers.
+With the default quorums, any one member may therefore be down. With W = 1, none may be down that can take the keyspace's writes.
+
+Two options rescue data from a cluster that cannot be repaired:
+
+- *--r 1* needs only one replica of each partition, and reads an unconfirmed replica if no other answers.
 - *--sloppy* reads what is left of a partition whose replicas have all lost data. It still needs R replicas, so add *--r 1*.
 
-If it uses such replicas, it warns that keys may be missing or old, and exits 0. Do not replace a good backup with that dump.
+With *--r* or *--sloppy*, an incomplete dump exits 0 with a warning. It is marked as incomplete, so *kv-restore* warns, too. Do not
+replace a good dump with it.
+
+A coordinator of version 0.6.0 or earlier reads no hints, and requires only R replicas. *kv-dump* warns if it has used one.
 
 # OPTIONS
 
@@ -47,6 +56,7 @@ If it uses such replicas, it warns that keys may be missing or old, and exits 0.
 *--from* _DIR_
 	Verify and read the keyspace in a backup (*CHOOSING A BACKUP* in *kv-backup*(1)). This needs no cluster, and cannot be
 	combined with *--r* or *--sloppy*. The dump is always a full one, and includes values that have expired since the backup.
+	If the keyspace is incomplete in the backup, *kv-dump* warns, and marks the dump.
 
 ; include as-of
 
@@ -55,10 +65,10 @@ If it uses such replicas, it warns that keys may be missing or old, and exits 0.
 	To see the values of a key with siblings, restore the dump into a scratch keyspace.
 
 ; include r
+	An incomplete dump is then accepted.
 
 *--sloppy*
-	Also count fallbacks and refilling replicas towards R. If a member is down, the newest keys may then be missing without a
-	warning.
+	Also count fallbacks and refilling replicas towards R, and accept an incomplete dump.
 
 ; include keyspace
 
@@ -76,15 +86,15 @@ If it uses such replicas, it warns that keys may be missing or old, and exits 0.
 # EXIT STATUS
 
 *0*
-	All keys were written.
+	All keys were written. The dump is complete, unless there was a warning.
 
 *2*
 	Invalid usage or setting, no such keyspace, or R above N. With *--from*: no backup matches, it is unclear which is the
 	newest, or the backup lacks the keyspace.
 
 *3*
-	Unavailable: too few replicas of a partition answered in time, all of them have lost data, or the keyspace was emptied or
-	recreated during the dump.
+	Unavailable: too few members could be read for a complete dump, or for *--r* or *--sloppy*. The keyspace may also have been
+	emptied or recreated during the dump.
 
 *5*
 	With *--jsonl*: a key has siblings.

@@ -417,6 +417,7 @@ block     u32 length  u32 length check  body  u64 checksum
 
 body      u8 1, keys up to the body's end
           u8 2, varint keys, varint siblings: the last block, with the totals
+          u8 3 in place of 2: the same, but the dump may lack acknowledged writes
 
 key       sized key  varint siblings, at least 1  siblings
 sibling   varint expiry  sized value
@@ -447,7 +448,7 @@ it with no siblings is deleted. For each key, the last file that has it counts.
 _MANIFEST_ is text. Each line ends in a newline, and all numbers are decimal.
 
 ```
-kv-backup VERSION     2 if there are deltas or "lacks" lines, otherwise 1
+kv-backup VERSION     3 with "incomplete" lines, else 2 with deltas or "lacks" lines, else 1
 time TIME             when the backup began, as in 2026-12-26T02:00:00.123456Z
 map HASH              hash(the bytes of cluster.map)
 keyspace NAME KEYS    for each saved keyspace, sorted by name; KEYS counts its keys
@@ -456,12 +457,14 @@ series ID rank RANK   ID: that of the newest backup in DIR, or random
 file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
                       HASH is its last block's checksum, which covers the whole file
 transactions NAME S   since 0.5.0, if it has transactions; S is whole or torn
+incomplete NAME       since 0.7.0, if it may lack acknowledged writes
 lacks NAME REASON     failed, dropped, excluded or unselected
 check HASH            hash(all bytes before this line)
 ```
 
 The newest backup has the highest rank. Version 0.3.0 reads only format 1, and neither writes nor reads _series_ and _file_ lines.
-The rank of its backups is their time.
+The rank of its backups is their time. Versions before 0.7.0 refuse format 3, and take a dump's block of type 3 for damage. In a
+backup, only _MANIFEST_ marks a keyspace as incomplete.
 
 # RECOVERY FILES
 

@@ -105,7 +105,8 @@ it as missing (*kv-scan*(1)).
 	A key does not exist.
 
 *2*
-	Invalid usage or setting, no such keyspace, a limit exceeded, R above N, or a value that the format cannot represent.
+	Invalid usage or setting, no such keyspace, a limit exceeded, R above N, _local-quorum_ in a data centre without replicas, or
+	a value that the format cannot represent.
 
 *3*
 	Unavailable: no coordinator, or too few replicas, answered in time.

@@ -12,6 +12,7 @@ kv-gossip - detect failed members and maintain the cluster map
 
 Each member runs one kv-gossip. Together they detect failures, and agree on the cluster map and the cluster's time
 (*kv-consistency*(7)). The member's other daemons get each change from it at once, and keep using the last state while it is down.
+A daemon that sees a newer map at a peer fetches it from there, even without its kv-gossip.
 
 ## Failure detection
 

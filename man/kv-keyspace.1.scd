@@ -270,7 +270,7 @@ each such keyspace while all members are up.
 
 *4*
 	There was no response in time, and the change may have been made; check with *show*. *alter --read-only*: a coordinator has
-	not confirmed the change.
+	not confirmed the change. *empty*, *drop*: the change was made, but a coordinator that answers does not enforce it yet.
 
 ; include exit-denied
 

@@ -48,6 +48,9 @@ work, also after a restart, because it releases its file _reserve_. Writes resum
 recipe "A disk is full". Never delete files in the member's directory. An old value whose replacement the member has refused stays
 until that replacement expires, is deleted, or fits.
 
+A full replica still answers gets, so no fallback counts in its place. With N = 3 and W = 2, puts therefore fail if two of a key's
+replicas are full, or if one is full and another is down.
+
 A transaction rewrites each value that it locks. The old and new values of all locks must therefore fit into a quarter of the
 space for values. A full disk allows at most 1 MiB of old values, and no new ones. Members before 0.6.0 do not check this.
 
@@ -61,7 +64,8 @@ file systems, a full disk can also cause a *FAILED SYNC*.
 # FAILED SYNC
 
 After a write or sync of the commit log has failed, kv-node logs _log\_failed_ and refuses all writes until it is restarted,
-because the kernel may have discarded the data. Gets still work. If kv-node only lacked a file descriptor to open a segment, it retries, and needs no restart.
+because the kernel may have discarded the data. Gets still work, so no fallback counts in its place, as with a full disk. If kv-node
+only lacked a file descriptor to open a segment, it retries, and needs no restart.
 
 *What to do:* check the disk, and then restart kv-node. If the disk is broken, replace it and start with an empty directory.
 

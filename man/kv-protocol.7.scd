@@ -250,7 +250,8 @@ every member that is not dead has reported it.
 :  The receiver belongs to another cluster.
 |  17
 :  no\_map
-:  The daemon has just started, or *kv-init*(1) has not run, or the coordinator is displaced or declared dead.
+:  The daemon has just started, or *kv-init*(1) has not run, or the coordinator is displaced or declared dead. A client
+   with its own key also gets this answer while the coordinator cannot fetch a newer map.
 |  18
 :  stale\_round
 :  The record was read before a purge that the receiver has completed.
@@ -273,11 +274,11 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
                   made_in list of ballot, has_all_rounds bool, queued duration,
                   timeout duration, fallback_until duration, fallback_clock u64,
-                  extension duration, follows_extension bool}
+                  extension duration, follows_extension bool, restores bool}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64],
-                was_handed_on bool}
+                was_handed_on bool, old_bytes u64}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
@@ -289,18 +290,20 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
                 watch watch_ask, span span, until duration, clock u64, queued duration,
-                intents u8, reads_values_once bool, timeout duration}
+                intents u8, reads_values_once bool, timeout duration, coverage u8}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
-                watch watch_news, partitions u32, span span, intents intent_news}
+                watch watch_news, partitions u32, span span, intents intent_news,
+                coverage u8}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
              steps list of [member u16, what text, asked duration, answered duration, answer]
 ```
 
-_detail_ is an error message for the user, and is empty with _ok_. A response's _epoch_ is that of the coordinator's cluster map.
+_detail_ is an error message for the user, and is empty with _ok_, except in an incomplete page of a scan. A response's _epoch_ is
+that of the coordinator's cluster map.
 _queued_ is how long the request waited in the client before its first try. It shows that the client has a window. In a retry, _timeout_ is the
 client's time for all tries, so that the coordinator waits as long for a paused replica as in the first. If that uses up a put's retry,
 the client must send a longer one. Without _timeout_, the wait can end after two thirds of the try.
@@ -324,9 +327,11 @@ coordinators set _handed\_on_. _mode_ selects the siblings to replace:
 - 2: none.
 
 The value expires _ttl_ after it is minted; 0 selects the keyspace's ttl, if any. A nonzero _expires\_at_ overrides _ttl_.
+_restores_ marks a sibling from a backup, for which the higher limit on siblings applies (*LIMITS*).
 
 In *PutDone*, _slots_ is the number of replicas that have the value on disk, and _needed_ is W. _hints_ is the number of fallbacks
-and refilling replicas that counted towards W. _fallbacks_ in *GetDone* is the same for R.
+and refilling replicas that counted towards W. _fallbacks_ in *GetDone* is the same for R. _old\_bytes_ is only for
+coordinators: it is the size of the value that a lock has found.
 
 *ClientGet* is answered _ok_ with one or more siblings, or _not\_found_ with none. To resolve siblings, put the merged value with
 _mode_ 1 and the record's context. A deleted key also has a context, with which a put replaces the tombstone.
@@ -395,6 +400,12 @@ the keyspace was emptied or recreated, and the scan is incomplete.
 A page is read from R replicas, or with _everywhere_ from all that are up. As a last resort, a sloppy scan or one with _salvage_
 reads replicas whose start is unconfirmed and, unless _strict_ is set, partitions whose replicas have all lost data. _doubtful_
 counts such partitions, and is also positive if a salvage could not settle an intent.
+
+_coverage_ asks for every write that was acknowledged with the keyspace's W, as *kv-dump*(1) does. The coordinator then reads all
+hints, and afterwards all replicas. With 1, the answer is _unavailable_ if the unread members could form a write quorum, and an _r_
+of 0 needs only one replica of an ap key. With 2, _r_ applies as usual, and an incomplete page is returned. In the response,
+_coverage_ is 1 if the page is complete, or 2 if it is not, and _detail_ then says why. It is 0 or missing if the coordinator has
+not checked the page, as before 0.7.0.
 
 The request's _span_ limits the page to those partitions; an end of 0 means all. In the response, _partitions_ is the cluster's
 number of partitions. Its _span_ covers all of them, or only one if the key range lies within a key group, regardless of the
@@ -666,7 +677,7 @@ Coordinators send each other these messages. *TxnStep* is ignored if it comes fr
 
 ```
 25 TxnStep        id, keyspace, verb u8, intent, expected bytes, returns_value bool,
-                  put [the fields of ClientPut]
+                  put [the fields of ClientPut] {, old_bytes_max u64}
 28 PauseTransactions  keyspace, resumes bool
 ```
 
@@ -677,20 +688,21 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 32 Mint           id, epoch, time_left, keyspace, key, mode u8, context, put putid, attempt u32,
                   tombstone bool, value bytes, ttl duration, hint_for list of u16,
                   owed list of u16 {, until moment, expires_at time, last_resort bool,
-                  must_not_grow bool}
+                  must_not_grow bool, restores bool}
 33 MintMade       id, answer, epoch, record, round, repeated bool {, now moment, stops bool,
                   provisional bool}
 34 MintDurable    id, answer
 35 Merge          id, epoch, time_left, keyspace, key, record, round, hint_for list of u16,
                   owed list of u16 {, tentative bool, deletes bool}
 36 Merged         id, answer, epoch, older_remain bool, older context, digest hash
-                  {, names_older bool, provisional bool}
+                  {, names_older bool, provisional bool, stops bool}
 37 Read           id, epoch, time_left, keyspace, key, digest_only bool, durable bool
                   {, record_bytes_max u64}
 38 ReadDone       id, answer, epoch, round, digest hash, has_record bool, record, refilling bool
                   {, record_bytes u64, unjudged bool, is_of_register bool}
 39 ScanPage       id, epoch, time_left, keyspace, from bytes, to bytes, reverse bool,
-                  records_max u32 {, record_bytes_max u64, outlined bool, span span}
+                  records_max u32 {, record_bytes_max u64, outlined bool, span span,
+                  hints_only bool}
 40 ScanPageDone   id, answer, epoch, records list of [key, record, round], exhausted bool,
                   refilling list of u32 {, record_bytes u64, outlined bool, unjudged list of u32}
 41 Owe            id, epoch, partitions list of partition, members list of u16
@@ -761,7 +773,8 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 91 CopyWritten    id, answer, epoch, resumes_after [keyspace, key], slowdown u32
 ```
 
-These go to and from a kv-gossip. Here a _ballot_ is [counter u64, member u16].
+These go to and from a kv-gossip. Since 0.7.0, the other three daemons also send *MapPull* to a peer that has shown a newer epoch,
+and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 
 ```
  96 Heartbeats    from u16, epoch, rows list of [member u16, start u64, counter u64,
@@ -851,7 +864,7 @@ non-overlapping _separator_ from the left, or the whole key if it has fewer.
 |  value
 :  1 MiB (1,048,576 bytes) unless set otherwise (*kv.toml*(5)); may be empty
 |  siblings of a key
-:  100, and 4 MiB together; enforced only on client puts
+:  100, and 4 MiB together; 20,000 and 76 MiB with _restores_; enforced only on client puts
 |  transaction
 :  see *kv-txn*(1); 128 keys without large transactions
 |  entries of a context

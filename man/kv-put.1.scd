@@ -280,6 +280,7 @@ In a stream, the code describes the records that failed; the others are stored.
 
 A key has 1 to 1,024 bytes. A value has at most 1 MiB; to change that, set _value\_bytes\_max_ (*kv.toml*(5)) for both the
 members and the commands. A put is refused if it would grow a key beyond 100 siblings, or beyond 4 MiB in several siblings.
+Equal, deleted and expired values do not use up that limit.
 
 # ENVIRONMENT
 

@@ -278,8 +278,8 @@ timeout or a lost connection, as they do with Redis. Turn that off where a write
 :  1,024 keys are used atomically
 :  see *CACHES*
 |  transaction\_bytes
-:  a transaction reads 4 MiB, and writes 4 MiB
-:  _value\_bytes\_max_, times four
+:  a transaction reads 4 MiB and writes 4 MiB, and the present values of its keys have 32 MiB
+:  _value\_bytes\_max_, times four, and times eight for the 32 MiB
 |  transaction\_time
 :  the commands of a MULTI take 500 ms of processor time, and its scripts 1 s
 :  nothing

@@ -22,9 +22,9 @@ finds those.
 # RECLAIMING SPACE
 
 *--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has
-each kv-node flush its log and compact its tables. It prints each member's disk use before and after, which includes at least one
-log segment of 4 MiB. kv also does this by itself, later (*kv-node*(8), *DISK SPACE*). It covers all keyspaces, so *--keyspace*
-and *--partition* are refused.
+each kv-node drop the expired values of its hints, flush its log and compact its tables. It prints each member's disk use before
+and after, which includes at least one log segment of 4 MiB. kv also does this by itself, later (*kv-node*(8), *DISK SPACE*). It
+covers all keyspaces, so *--keyspace* and *--partition* are refused.
 
 It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
 If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.

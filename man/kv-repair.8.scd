@@ -16,7 +16,8 @@ _/usr/share/doc/kv/metrics.md_ lists the metrics of its progress.
 
 ## Hints
 
-Twice a second, kv-repair delivers its kv-node's hints whose owner is up. A hint stays until the owner has it on disk.
+Twice a second, kv-repair delivers its kv-node's hints whose owner is up. A hint stays until the owner has it on disk. If
+all its values have expired, kv-node replaces them with tombstones within seconds, which even a full owner accepts.
 
 ## Anti-entropy
 

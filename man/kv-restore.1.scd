@@ -31,6 +31,10 @@ A restore is not atomic, and can overwrite or delete a concurrent write. If the 
 another sibling. An lww keyspace keeps only one sibling, and a cp keyspace refuses the key. Transactions are whole once all keys
 are restored into an empty keyspace, or with *--exact*, unless *kv-restore* warns that the backup has not kept them whole.
 
+*kv-restore* warns if a dump, or a keyspace in a backup, is marked as incomplete (*kv-backup*(1)).
+
+A restore may exceed the limit on siblings for puts. It can give a key up to 20,000 siblings, or 76 MiB of them.
+
 A restore also sets back counters and locks, which stops the commands that *kv-lock*(1) runs under them. Fences keep rising.
 
 # RESTORING A PREFIX
@@ -109,7 +113,8 @@ only after a failure, and counts only the keys that differed.
 
 *--exact*
 	With *--from* and *--keyspace*: also delete each key that is not in the backup, or whose saved values have all expired.
-	Without *--prefix*, this applies to the whole keyspace.
+	Without *--prefix*, this applies to the whole keyspace. If the backup may lack acknowledged writes of the keyspace, *--exact*
+	could delete good keys. It is then refused, unless *--from* names that backup itself.
 
 *--dry-run*
 	With *--from*: verify the backup and print the plan or the counts, but change nothing.
@@ -158,8 +163,8 @@ only after a failure, and counts only the keys that differed.
 	Invalid usage or setting, no such keyspace, W above N, input that is not a dump or has a newer format, a value over the
 	cluster's limit, or siblings for a linearizable keyspace.
 
-	With *--from*: no backup matches or can be chosen (*kv-backup*(1)), it lacks the keyspace of *--keyspace*, or an existing
-	keyspace is of the wrong kind.
+	With *--from*: no backup matches or can be chosen (*kv-backup*(1)), it lacks the keyspace of *--keyspace*, an existing
+	keyspace is of the wrong kind, or *--exact* was refused for an incomplete keyspace.
 
 *3*
 	Unavailable, or the keyspace was emptied meanwhile: some keys were not restored. Run the command again.

@@ -160,7 +160,8 @@ a queue can skip them with *--from*.
 	All records were printed.
 
 *2*
-	Invalid usage or setting, no such keyspace, R above N, or a record that the format cannot represent.
+	Invalid usage or setting, no such keyspace, R above N, _local-quorum_ in a data centre without replicas, or a record that the
+	format cannot represent.
 
 *3*
 	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied or recreated. *--unordered* and

@@ -16,7 +16,8 @@ What a person can do depends on their access:
 
 *A client's key*
 	They can do what the client's role allows in its keyspaces, and only through coordinators; the ports of the other daemons
-	accept only members. A removed key stops working within about a second, unless the network is split (*kv-access*(1)).
+	accept only members. A removed key stops working within about a second, and within a few at a member whose kv-gossip is
+	down, unless the network is split (*kv-access*(1)).
 
 *The cluster's key* (_/etc/kv/cluster.key_)
 	They can do everything that a member can.

@@ -28,6 +28,9 @@ A transaction has up to 1,024 keys, or 128 if the keyspace got its transactions 
 send 4 MiB of keys and values, including the expected ones, and read 4 MiB. If four times _value\_bytes\_max_ is more, that
 applies, up to 68 MiB. The input has at most 28 MiB.
 
+The present values of its keys may have at most 32 MiB together, or twice the limit above if that is more. That includes the values
+that it only replaces or deletes, because a lock rewrites them. A larger transaction changes nothing, and exits 2.
+
 # FILTERS
 
 With *--with*, *kv-txn* reads the keys as of one moment, and runs _CMD_ with *sh*(1). Its stdin is one JSON object with each

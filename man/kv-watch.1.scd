@@ -118,7 +118,8 @@ delays those changes by up to five seconds.
 	With *--once*: a change was seen.
 
 *2*
-	The usage or a setting is wrong, there are too many keys, or the keyspace does not exist or was dropped.
+	The usage or a setting is wrong, there are too many keys, the keyspace does not exist or was dropped, or R is _local-quorum_
+	in a data centre without replicas.
 
 *3*
 	The watch could not begin: the cluster is unavailable, or the coordinator has too many watchers or is older than 0.3.0.
