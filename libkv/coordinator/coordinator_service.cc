@@ -18,6 +18,9 @@ RequestAdmission::Settings admission_settings(size_t memory_bytes, Clock& clock)
 /// A client that waits for a transfer is told so this often.
 constexpr Duration kUnderwayInterval = 500ms;
 
+constexpr const char* kLacksNewerMap =
+    "it cannot fetch the newest cluster map, so it cannot check clients' keys: see kv-status";
+
 /// What a request makes its operation hold.
 size_t bytes_of(const msg::ClientPut& request) {
   return request.key.size() + request.value.size();
@@ -132,6 +135,10 @@ struct CoordinatorService::Receiver {
     service.wall_ = service.watch_.clock().wall();
     if (has_changed) service.on_view(now);
   }
+  void on(msg::MapPull&& pull) const { service.watch_.on_map_pull(pull, from); }
+  void on(msg::MapPush&& push) const {
+    if (service.watch_.on_map_push(push)) service.on_view(now);
+  }
   void on(msg::Hello&& hello) const {
     service.outbox_.add(
         from, service.watch_.identity().introduce(hello.id, 0, service.watch_.view().epoch()));
@@ -163,8 +170,17 @@ struct CoordinatorService::ClientReceiver {
                                    receiver.now);
   }
 
+  /// A newer map may have revoked the client's key.
+  bool lacks_newer_map() const {
+    const CoordinatorService& service = receiver.service;
+    return service.watch_.time_behind(receiver.now) >= service.routing_.patience();
+  }
+
   template <typename Reply, typename Request>
   void take(Request&& request) {
+    if (lacks_newer_map())
+      return receiver.service.refuse<Reply>(receiver.from, request.id, Answer::no_map,
+                                            kLacksNewerMap);
     auto objection = roles.objection(request);
     if (!objection) return receiver.on(std::forward<Request>(request));
     log_denial(*objection);
@@ -189,6 +205,9 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) const {
+    if (lacks_newer_map() && ask.verb != "status")
+      return receiver.service.outbox_.add(receiver.from,
+                                          msg::Told{ask.id, Answer::no_map, kLacksNewerMap, {}});
     auto objection = roles.objection(ask);
     if (!objection) return receiver.on(std::move(ask));
     log_denial(*objection + ": " + ask.verb);
@@ -260,8 +279,10 @@ void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
         ClientReceiver{receiver, RoleCheck(access)}));
     return;
   }
-  watch_.want(dispatch(from, frame, now, watch_.identity(), watch_.cluster(), environment_.log,
-                       &frames_, receiver));
+  const MemberNumber node = answering_;
+  const Epoch epoch = dispatch(from, frame, now, watch_.identity(), watch_.cluster(),
+                               environment_.log, &frames_, receiver);
+  node != 0 ? watch_.want(epoch, from, now) : watch_.want(epoch);
 }
 
 void CoordinatorService::take(LinearizableKeys::Next next, Instant now) {

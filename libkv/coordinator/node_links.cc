@@ -85,6 +85,11 @@ void NodeLinks::send(const std::vector<ToNode>& requests, Instant now,
 void NodeLinks::ask_clocks(Instant now) {
   for (const MemberNumber member : routing_.clocks_to_ask(now)) say_hello(member, now);
   clocks_due_ = now + kClockInterval;
+  if (!watch_.map() || !watch_.gossip_is_lost(now)) return;
+  // Only the kv-nodes' answers can show an idle coordinator that the map has changed.
+  for (const MemberInfo& member : watch_.map()->members)
+    if (!watch_.map()->is_dead(member.number)) say_hello(member.number, now);
+  clocks_due_ = now + kClockInterval / 2;
 }
 
 bool NodeLinks::is_out_of_reach(MemberNumber member) {

@@ -98,6 +98,10 @@ struct NodeService::Receiver {
     service.show_start(now);
     service.give_map_to_gossip(told, now);
   }
+  void on(msg::MapPull&& pull) { service.watch_.on_map_pull(pull, from); }
+  void on(msg::MapPush&& push) {
+    if (service.watch_.on_map_push(push)) service.take_newest_map();
+  }
   void on(msg::StartJudged&& judged) {
     service.start_->on_judged(judged, FrameParser(frame).head().epoch, now);
   }
@@ -121,7 +125,7 @@ void NodeService::on_frame(PeerId from, Frame frame, Instant now) {
   const Epoch epoch = dispatch(from, frame, now, watch_.identity(), directory_.cluster(),
                                environment_.log, &frames_, Receiver{*this, from, frame, now});
   if (frames_.wrong_cluster != foreign) return on_frame_of_another_cluster(from, frame);
-  watch_.want(epoch);
+  watch_.want(epoch, from, now);
 }
 
 // A stranger's frame is nothing but refused. But where this member's own kv-gossip is of another

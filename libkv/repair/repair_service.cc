@@ -68,6 +68,10 @@ struct RepairService::Receiver {
   void on(msg::ViewTold&& told) {
     if (service.watch_.on_view_told(told, now)) service.on_view(now);
   }
+  void on(msg::MapPull&& pull) { service.watch_.on_map_pull(pull, from); }
+  void on(msg::MapPush&& push) {
+    if (service.watch_.on_map_push(push)) service.on_view(now);
+  }
   void on(msg::HintsListed&& listed) {
     act([&](RepairActions* actions) { service.hints_.on_hints(listed, now, actions); });
   }
@@ -173,7 +177,7 @@ struct RepairService::Receiver {
 void RepairService::on_frame(PeerId from, Frame frame, Instant now) {
   const Epoch epoch = dispatch(from, frame, now, watch_.identity(), watch_.cluster(),
                                environment_.log, &counters_, Receiver{*this, from, now});
-  watch_.want(epoch);
+  watch_.want(epoch, from, now);
 }
 
 void RepairService::on_view(Instant now) {

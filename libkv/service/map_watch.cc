@@ -1,5 +1,7 @@
 #include "libkv/service/map_watch.h"
 
+#include <algorithm>
+
 namespace kv {
 
 MapWatch::MapWatch(Environment& environment, DaemonKind daemon, const MemberInfo& self,
@@ -18,6 +20,7 @@ void MapWatch::take_map() {
   identity_.on_map(map());
   clock_.on_map(*map());
   outbox_.set_head({map()->cluster, map()->epoch});
+  if (fetch_ && fetch_->epoch <= map()->epoch) fetch_.reset();
 }
 
 bool MapWatch::on_view_told(const msg::ViewTold& told, Instant now) {
@@ -34,7 +37,37 @@ void MapWatch::want(Epoch epoch) {
   wanted_ = wanted_ || epoch > view().epoch();
 }
 
+void MapWatch::want(Epoch epoch, PeerId peer, Instant now) {
+  want(epoch);
+  if (!map() || epoch <= view().epoch() || peer == gossip_.peer) return;
+  if (!fetch_) fetch_ = Fetch{epoch, peer, gossip_is_lost(now) ? now : now + kFetchAfter};
+  fetch_->epoch = std::min(fetch_->epoch, epoch);
+  fetch_->peer = peer;
+}
+
+void MapWatch::on_map_pull(const msg::MapPull& pull, PeerId from) {
+  if (view().epoch() > pull.have) outbox_.add(from, msg::MapPush{map()});
+}
+
+bool MapWatch::on_map_push(const msg::MapPush& push) {
+  if (!fetch_ || !watch_.on_map(push.map)) return false;
+  take_map();
+  return true;
+}
+
+Instant MapWatch::next_wake() const {
+  return std::min({watch_.next_wake(), identity_.next_wake(),
+                   wanted_ ? asked_at_ + kAskAgainAfter : Instant::max(),
+                   fetch_ ? fetch_->due : Instant::max()});
+}
+
 void MapWatch::on_tick(Instant now) {
+  if (fetch_ && now >= fetch_->due) {
+    outbox_.add(fetch_->peer, msg::MapPull{view().epoch()});
+    fetch_->began = fetch_->began.value_or(now);
+    fetch_->pause = doubled(fetch_->pause, kFetchAfterMax);
+    fetch_->due = now + fetch_->pause;
+  }
   identity_.on_tick(now);
   watch_.note_displaced(identity_.is_displaced());
   std::vector<msg::Watch> watches;

@@ -1,10 +1,12 @@
 // A daemon's watch of its own member's kv-gossip, with the peers, the frame head, the identity and
 // the clock that follow from it: what kv-node, kv-coordinator and kv-repair have in common.
 //
+// If a peer shows a newer map that kv-gossip does not deliver, the map is fetched from that peer.
+//
 // Not thread-safe.
 #pragma once
 
-#include <algorithm>
+#include <optional>
 
 #include "libkv/protocol/view_watch.h"
 #include "libkv/service/cluster_clock.h"
@@ -23,13 +25,19 @@ class MapWatch {
   /// True if the view changed; the caller then looks at view().
   bool on_view_told(const msg::ViewTold& told, Instant now);
   void on_tick(Instant now);
-  Instant next_wake() const {
-    const Instant wake = std::min(watch_.next_wake(), identity_.next_wake());
-    return wanted_ ? std::min(asked_at_ + kAskAgainAfter, wake) : wake;
-  }
+  Instant next_wake() const;
   void note_full_disk(bool is_full) { watch_.note_full_disk(is_full); }
   /// Somebody has a newer map: ask for it now rather than at the next interval.
   void want(Epoch epoch);
+  /// The same if `peer` is a daemon that has this map.
+  void want(Epoch epoch, PeerId peer, Instant now);
+  void on_map_pull(const msg::MapPull& pull, PeerId from);
+  /// True if the view changed.
+  bool on_map_push(const msg::MapPush& push);
+  /// Returns how long peers have been asked in vain for a newer map.
+  Duration time_behind(Instant now) const {
+    return fetch_ && fetch_->began ? now - *fetch_->began : Duration::zero();
+  }
 
   const View& view() const { return watch_.view(); }
   const MapPointer& map() const { return watch_.view().map; }
@@ -53,6 +61,18 @@ class MapWatch {
 
  private:
   static constexpr Duration kAskAgainAfter = 10ms;
+  /// kv-gossip has this long to deliver a map. Each fetch doubles it, as a map may be large.
+  static constexpr Duration kFetchAfter = 200ms;
+  static constexpr Duration kFetchAfterMax = 10s;
+
+  struct Fetch {
+    Epoch epoch = 0;
+    PeerId peer = PeerId::none;  ///< The last one that showed it.
+    Instant due{};
+    Duration pause = kFetchAfter;
+    std::optional<Instant> began = {};
+  };
+
   void take_map();
 
   ViewWatch watch_;
@@ -65,6 +85,7 @@ class MapWatch {
   Capabilities capabilities_ = 0;
   bool was_told_ = false;
   bool wanted_ = false;
+  std::optional<Fetch> fetch_;
   Instant asked_at_{};  ///< When a map was last asked for beside the interval.
 };
 

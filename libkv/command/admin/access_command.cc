@@ -236,9 +236,12 @@ Result<ExitCode> alter_client(Session& session, const AccessOptions& options,
   if (!role && !keyspaces)
     return fail(ErrorKind::invalid, "alter needs --role, --keyspace-only or --all-keyspaces");
   KV_ASSIGN(const HeldMap held, held_map(session));
-  KV_TRY(change_map(session, held, messages, [&](const ClusterMap& map) {
-    return with_altered_client(map, options.words[1], role, keyspaces);
-  }));
+  const std::string& name = options.words[1];
+  KV_ASSIGN(const MapChanged changed,
+            change_map(session, held, messages, [&](const ClusterMap& map) {
+              return with_altered_client(map, name, role, keyspaces);
+            }));
+  KV_TRY(check_is_enforced(changed.confirmations, "client " + name + " is altered"));
   return ExitCode::done;
 }
 
@@ -252,6 +255,7 @@ Result<ExitCode> remove_client(Session& session, const std::string& name,
               if (const ClientAccess* client = client_named(map, name)) key = client->key;
               return without_client(map, name);
             }));
+  KV_TRY(check_is_enforced(changed.confirmations, "the key is revoked"));
   const Result<ClusterMap> agreed =
       ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
           .front()

@@ -375,8 +375,8 @@ Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id,
     KV_TRY(check_is_the_same(map, name, id));
     return without_keyspace(map, name);
   };
-  KV_TRY(change_present_map(session, messages, change));
-  return {};
+  KV_ASSIGN(const MapChanged changed, change_present_map(session, messages, change));
+  return check_is_enforced(changed.confirmations, "keyspace " + name + " is dropped");
 }
 
 Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::string& name,
@@ -390,6 +390,7 @@ Result<std::vector<MemberNumber>> empty_keyspace(Session& session, const std::st
     return fail(
         ErrorKind::unknown,
         "emptied, but some members may not know it: no coordinator has confirmed the change");
+  KV_TRY(check_is_enforced(changed.confirmations, "keyspace " + name + " is emptied"));
   return std::move(changed.confirmations.missing);
 }
 

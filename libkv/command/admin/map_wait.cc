@@ -9,6 +9,7 @@
 
 #include "libkv/base/limits.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
 
 namespace kv {
 
@@ -87,6 +88,11 @@ class MapWait {
       if (answers[i] && number_at(*answers[i], {"epoch"}) >= epoch_ &&
           !finishes_writes(*answers[i]))
         confirmed_.insert(number_of(*rows[i]));
+      if (answers[i] && number_at(*answers[i], {"epoch"}) < epoch_) {
+        behind_.insert(number_of(*rows[i]));
+      } else if (answers[i] || answers[i].error().kind == ErrorKind::denied) {
+        behind_.erase(number_of(*rows[i]));
+      }
       if (std::string reason = reason_to_wait(*rows[i], answers[i], epoch_); !reason.empty()) {
         reasons.push_back(std::move(reason));
       } else if (view_is_new) {
@@ -103,6 +109,7 @@ class MapWait {
     for (const Report& row : elements_at(view_, {"members"}))
       if (text_at(row, {"state"}) != "dead" && !confirmed_.contains(number_of(row)))
         result.missing.push_back(number_of(row));
+    result.behind.assign(behind_.begin(), behind_.end());
     return result;
   }
 
@@ -133,6 +140,7 @@ class MapWait {
   Report view_;                       ///< The members, and which of their daemons run.
   std::set<MemberNumber> done_;       ///< These are not asked again.
   std::set<MemberNumber> confirmed_;  ///< Their coordinators have the map.
+  std::set<MemberNumber> behind_;     ///< Their coordinators have an older one.
 };
 
 }  // namespace
@@ -157,6 +165,13 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
     if (!reason.empty() || !status) return reason;
   }
   return "";
+}
+
+Status check_is_enforced(const Confirmations& confirmations, const std::string& done) {
+  if (confirmations.behind.empty()) return {};
+  return fail(ErrorKind::unknown, done + ", but the coordinator of member " +
+                                      listed(confirmations.behind) +
+                                      " does not enforce that yet: stop it, or see kv-status");
 }
 
 Report view_of(const ClusterMap& map) {

@@ -24,7 +24,12 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
 struct Confirmations {
   bool any = false;
   std::vector<MemberNumber> missing = {};  ///< Whether these members run or not.
+  std::vector<MemberNumber> behind = {};   ///< Those of them that last answered with an older map.
 };
+
+/// For a change that takes a right away, which `done` describes. Errors: unknown, if a coordinator
+/// that answers does not enforce it.
+Status check_is_enforced(const Confirmations& confirmations, const std::string& done);
 
 /// Returns a view like the answer to `cluster`, with only the members' numbers and endpoints.
 Report view_of(const ClusterMap& map);
