@@ -17,8 +17,12 @@ int main(int argc, char** argv) {
            {"--keyspace", "NAME", "save only this keyspace; may be repeated", &options.keyspaces},
            {"--exclude", "NAME", "leave this keyspace out; may be repeated", &options.excluded},
            {"--whole-transactions", "",
-            "fail, and not only warn, if a keyspace may have a part of a transaction",
+            "do not save a keyspace that may have a part of a transaction",
             &options.needs_whole_transactions},
+           {"--r", "N", "read N replicas of each key, and accept an incomplete backup",
+            &options.scan.r},
+           {"--sloppy", "", "also count fallbacks, and accept an incomplete backup",
+            &options.scan.sloppy},
            {"--quiet", "", "print only warnings and errors", &options.quiet},
            {"--list", "", "only list the backups in DIR; needs no cluster", &options.list},
            {"--verify", "", "only read a backup, or the newest in DIR; needs no cluster",
@@ -29,8 +33,8 @@ int main(int argc, char** argv) {
                    {"kv-restore --from /var/backups/kv", "onto a new cluster"}},
       .notes =
           "Exit: 0 done, 2 usage, 3 unavailable, 6 the backup is damaged, 7 no admin, 8 a "
-          "local\nfailure. If a keyspace cannot be read, the others are saved, and the exit code "
-          "is not 0.",
+          "local\nfailure. If acknowledged writes may be missing, the rest is saved and marked "
+          "as incomplete,\nand the exit code is 3.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

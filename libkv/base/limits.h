@@ -16,6 +16,9 @@ inline constexpr size_t value_bytes_max_default = 1u << 20;
 inline constexpr size_t value_bytes_max_ceiling = 64u << 20;
 inline constexpr size_t siblings_max = 100;
 inline constexpr size_t siblings_bytes_max = 4u << 20;
+/// A restore may exceed those two, as long as the record fits into a message.
+inline constexpr size_t restored_siblings_max = 20'000;
+inline constexpr size_t restored_siblings_bytes_max = 76U << 20;
 inline constexpr size_t keyspace_name_bytes_max = 64;
 /// How far above the minting replica's clock a last-write-wins timestamp may come out.
 inline constexpr Duration timestamp_ahead_max = 60s;
@@ -30,6 +33,10 @@ inline constexpr size_t transaction_bytes_max = 4u << 20;
 constexpr size_t transaction_bytes_for(size_t value_bytes_max) {
   return std::max(transaction_bytes_max,
                   std::min(value_bytes_max, value_bytes_max_ceiling / 4 + (1U << 20)) * 4);
+}
+/// A lock rewrites its key's old value. This limits those values in one transaction.
+constexpr size_t locked_bytes_for(size_t transaction_bytes) {
+  return std::max<size_t>(32U << 20, 2 * transaction_bytes);
 }
 /// kv-repair settles an intent that is this old.
 inline constexpr Duration abandoned_intent_age = 2s;

@@ -34,6 +34,7 @@ room_sources += files(
   'read/get_messages.cc',
   'read/scan_machine.cc',
   'read/scan_plan.cc',
+  'read/scanned_hints.cc',
   'register_desk.cc',
   'register_handover.cc',
   'request_stats.cc',

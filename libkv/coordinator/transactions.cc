@@ -101,6 +101,7 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
   if (actions.steps.empty()) return;
   KV_ASSERT(running.answered == running.sent);
   running.sent = running.answered = 0;
+  running.old_bytes = 0;
   running.is_doomed = false;
   running.steps = std::move(actions.steps);
   running.answers.resize(running.steps.size());
@@ -117,7 +118,8 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
 void Transactions::send_steps(Running& running) {
   while (running.sent < running.steps.size() && running.sent - running.answered < steps_at_once_) {
     Request step{kStepClient, running.steps[running.sent++]};
-    if (running.answer_bytes <= bytes_max_) {
+    if (running.answer_bytes <= bytes_max_ &&
+        running.old_bytes <= limits::locked_bytes_for(bytes_max_)) {
       output_.requests.push_back(std::move(step));
     } else {
       fail(step, "the values that were read are too large");
@@ -161,6 +163,7 @@ void Transactions::on_reply(msg::PutDone answer, const Moment& at) {
   if (has_lost && running.steps.at(index).verb() == ChangeVerb::lock &&
       !std::exchange(running.is_doomed, true))
     cancel_doomed_locks();
+  running.old_bytes += answer.old_bytes;
   answer.records.resize(1);
   for (Sibling& value : answer.records[0].record.siblings) {
     if (const auto& change = running.steps.at(index).change; change && change->omits_value)

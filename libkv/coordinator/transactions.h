@@ -97,6 +97,7 @@ class Transactions {
     std::vector<RegisterRequest> steps = {};  ///< The present batch.
     StepAnswers answers = {};
     size_t sent = 0, answered = 0, answer_bytes = 0;
+    uint64_t old_bytes = 0;  ///< That the locks of the batch have found.
     bool is_doomed = false;  ///< A lock of the batch has failed, so the others need not wait.
   };
   struct Settling {

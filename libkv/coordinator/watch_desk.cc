@@ -130,7 +130,15 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
   reply.id = request.id;
   reply.epoch = map.epoch;
   const size_t bytes = bytes_of_watch(request);
+  const bool is_cp = keyspace.kind == KeyspaceKind::cp;
+  const uint8_t r = is_cp ? static_cast<uint8_t>(Quorum::majority) : request.r;
   auto refusal = objection(request, map.epoch);
+  const Holders holders = refusal ? Holders() : holders_of_keys(map, keyspace, request);
+  // The rules change only with the ring.
+  if (!refusal && (request.watch.ring != holders.ring || request.watch.cursors.empty()))
+    for (const auto& [id, slots] : *holders.partitions)
+      if (const auto rule = rule_of(keyspace, r, slots, now); !rule)
+        refusal = {Answer::invalid, rule.error().what};
   if (!refusal && !make_room(owner, bytes, actions))
     refusal = {Answer::busy, full_desk_text(polls_.size())};
   if (refusal) {
@@ -138,7 +146,6 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
     actions->replies.emplace_back(client, std::move(reply));
     return;
   }
-  const Holders holders = holders_of_keys(map, keyspace, request);
   const msg::WatchAsk& watch = request.watch;
   reply.keyspace = keyspace.id;
   reply.watch.is_watch = true;
@@ -156,10 +163,10 @@ void WatchDesk::begin(PeerId client, uint64_t owner, msg::ClientScan request, co
   poll.client = client;
   poll.reply = std::move(reply);
   poll.partitions = holders.partitions;
-  const bool is_cp = keyspace.kind == KeyspaceKind::cp;
-  poll.quorum = is_cp ? Quorum::majority : quorum_asked(keyspace, request.r, 'R');
-  poll.keyspace_r = keyspace.r;
-  poll.is_sloppy = !is_cp && !keyspace.strict && !request.strict && !is_by_dc(poll.quorum);
+  poll.keyspace = std::make_shared<Keyspace>(keyspace);
+  poll.r = r;
+  poll.is_sloppy =
+      !is_cp && !keyspace.strict && !request.strict && !is_by_dc(quorum_asked(keyspace, r, 'R'));
   // A client turns to another coordinator after a third of its time.
   const Duration longest = std::min(request.time_left / 4, limits::watch_wait_max);
   poll.until = now + std::max(longest, Duration::zero());
@@ -260,6 +267,12 @@ void WatchDesk::go_on(uint64_t number, Instant now, WatchDeskActions* actions) {
   wakes_.emplace(wake, number);
 }
 
+Result<QuorumRule> WatchDesk::rule_of(const Keyspace& keyspace, uint8_t r,
+                                      const std::vector<Slot>& slots, Instant now) const {
+  return quorum_for(keyspace, slots, r, 'R',
+                    [&](MemberNumber member) { return routing_.candidate(member, now); });
+}
+
 bool WatchDesk::has_quorum(const Poll& poll, const std::vector<Slot>& slots) const {
   const auto is_heard = [&poll](const Slot& slot) {
     return std::ranges::any_of(members_of(slot), [&poll](MemberNumber member) {
@@ -267,18 +280,12 @@ bool WatchDesk::has_quorum(const Poll& poll, const std::vector<Slot>& slots) con
       return source != poll.sources.end() && source->second.is_heard;
     });
   };
-  if (!is_by_dc(poll.quorum)) {
-    const Result<uint8_t> needed =
-        replicas_needed({static_cast<uint8_t>(poll.quorum), poll.keyspace_r, slots.size(), 'R'});
-    return std::ranges::count_if(slots, is_heard) >= (poll.is_sloppy ? 1 : needed.value_or(1));
-  }
-  // By data centre: how many more of its replicas have answered than have not.
-  std::map<uint32_t, int> margins;
-  for (const Slot& slot : slots) {
-    const Candidate reader = routing_.candidate(reader_of(slot), poll.until);
-    if (poll.quorum == Quorum::each || reader.near) margins[reader.dc] += is_heard(slot) ? 1 : -1;
-  }
-  return std::ranges::all_of(margins, [](const auto& each) { return each.second > 0; });
+  QuorumRule::Slots heard = 0;
+  for (size_t i = 0; i < slots.size(); ++i)
+    if (is_heard(slots[i])) heard |= static_cast<QuorumRule::Slots>(1U << i);
+  if (poll.is_sloppy) return heard != 0;
+  const Result<QuorumRule> rule = rule_of(*poll.keyspace, poll.r, slots, poll.until);
+  return rule && rule->is_met(heard);
 }
 
 /// Returns why the poll may have missed changes, or an empty string.
@@ -290,7 +297,8 @@ std::string WatchDesk::shortage_of(const Poll& poll) const {
       std::to_string(heard) + " of " + std::to_string(poll.sources.size()) + " members answered";
   // Most writes are elsewhere if this coordinator is cut off from most members. A local quorum is
   // meant to do without the other data centres.
-  if (2 * heard < poll.sources.size() && poll.quorum != Quorum::local) return members;
+  const bool is_local = quorum_asked(*poll.keyspace, poll.r, 'R') == Quorum::local;
+  if (2 * heard < poll.sources.size() && !is_local) return members;
   if (KV_PLANTED(watch_counts_members)) return {};
   for (const auto& [id, slots] : *poll.partitions)
     if (!has_quorum(poll, slots))

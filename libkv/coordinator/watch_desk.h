@@ -29,6 +29,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/coordinator/plan/quorum.h"
 #include "libkv/coordinator/plan/routing.h"
 #include "libkv/transport/transport.h"
 
@@ -79,8 +80,8 @@ class WatchDesk {
     msg::ScanDone reply;
     std::map<MemberNumber, Source> sources;
     std::shared_ptr<const Partitions> partitions;
-    Quorum quorum = Quorum::keyspace;  ///< Of the watcher's gets.
-    uint8_t keyspace_r = 1;
+    std::shared_ptr<const Keyspace> keyspace;
+    uint8_t r = 0;  ///< As the watcher's gets request it.
     bool is_sloppy = false;
     std::set<std::string> keys;
     size_t bytes = 0;
@@ -100,6 +101,8 @@ class WatchDesk {
   void ask(uint64_t number, Source& source, Duration wait, WatchDeskActions* actions);
   static void take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll);
   void go_on(uint64_t number, Instant now, WatchDeskActions* actions);
+  Result<QuorumRule> rule_of(const Keyspace& keyspace, uint8_t r, const std::vector<Slot>& slots,
+                             Instant now) const;
   bool has_quorum(const Poll& poll, const std::vector<Slot>& slots) const;
   std::string shortage_of(const Poll& poll) const;
   void finish(uint64_t number, WatchDeskActions* actions);

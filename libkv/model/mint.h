@@ -51,6 +51,9 @@ struct MintRequest {
   SharedBytes value;
   std::optional<WallTime> expiry;
   RecordKind kind = RecordKind::causal;
+  /// It puts a saved sibling back. Merges may have taken the saved record over the minter's cap, so
+  /// only limits::restored_siblings_max and its bytes apply.
+  bool restores = false;
 };
 
 struct Minter {
@@ -59,6 +62,7 @@ struct Minter {
   uint64_t siblings_max = limits::siblings_max;
   uint64_t siblings_bytes_max = limits::siblings_bytes_max;
   Duration ahead_max = limits::timestamp_ahead_max;  ///< Of a timestamp before `now`.
+  WallTime expiry_time{};  ///< Values that expired by then are certainly dead.
 };
 
 enum class MintOutcome {
@@ -74,6 +78,7 @@ enum class MintOutcome {
 };
 
 /// Applies the put to `*stored`. An attempt n > 1 also covers (put, n-1).
+/// Siblings that no get shows, being dead or equal to another, are dropped if the cap would refuse.
 /// The timestamp is max(`now`, the record's and context's newest + 1 µs); where it only shows
 /// (causal records) and those are more than `ahead_max` ahead, it is `now`.
 /// REQUIRES: the kind is not linearizable, and is that of the record unless that is empty.

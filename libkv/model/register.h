@@ -53,6 +53,9 @@ struct RegisterChange {
   SharedIntent intent = {};
   bool returns_value = false;
   bool omits_value = false;  ///< The driver needs only the expiry of the value that is returned.
+  /// Unless it is 0, a lock is *invalid*, and changes nothing, if the old value is larger than
+  /// this.
+  uint64_t old_bytes_max = 0;
 
   /// Returns true for a lock that only adds its change to the intent of a hold.
   bool continues() const { return verb == ChangeVerb::lock && intent->continued_by != PutId(); }

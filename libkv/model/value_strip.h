@@ -5,6 +5,8 @@
 // (is_older() in record.h), so the stripped record replaces the full one wherever they meet. Pure.
 #pragma once
 
+#include <algorithm>
+
 #include "libkv/model/record.h"
 
 namespace kv {
@@ -14,6 +16,15 @@ namespace kv {
 inline Hash128 strip_digest(Hash128 digest) {
   digest.low = ~digest.low;
   return digest;
+}
+
+/// Returns when the record is wholly dead, or WallTime::max() if it never is, or has no values.
+inline WallTime strippable_at(const Record& record) {
+  if (record.value_bytes() == 0) return WallTime::max();
+  WallTime last{};
+  for (const Sibling& sibling : record.siblings)
+    if (!sibling.tombstone) last = std::max(last, sibling.expiry.value_or(WallTime::max()));
+  return last;
 }
 
 /// REQUIRES: the record is dead, and not linearizable.

@@ -18,6 +18,7 @@ room_sources += files(
   'maintenance/damage.cc',
   'maintenance/dropped_keyspaces.cc',
   'maintenance/hint_answers.cc',
+  'maintenance/hint_expiry.cc',
   'maintenance/hint_promotion.cc',
   'maintenance/intent_search.cc',
   'maintenance/key_listing.cc',

@@ -77,7 +77,8 @@ void NodeService::on_verify(PeerId from, const msg::Ask& ask) {
 void NodeService::on_compact(PeerId from, const msg::Ask& ask) {
   Recount& recount = replica_->recount();
   recount.hurry();
-  const bool is_ready = !recount.is_pending() && !replica_->is_drop_running();
+  const bool strips_hints = replica_->hint_expiry().hurry();
+  const bool is_ready = !recount.is_pending() && !replica_->is_drop_running() && !strips_hints;
   const bool begins = is_ready && ask.arguments.find("begin") != nullptr;
   if (begins) {
     engine_.note_live_bytes(replica_->live_bytes());

@@ -99,6 +99,7 @@ void Replica::on_tick() {
   gate_.on_time(now);
   if (gate_.waiting() > 0 && wanted_ > core_.epoch()) core_.signals.map_wanted(wanted_);
   promotion_.on_time(now);
+  hint_expiry_.on_time(purges_.old_enough());
   moved_.on_time(now);
   if (core_.partitions.map) dropped_.on_time(now);
   if (core_.partitions.map) purges_.on_time();

@@ -36,6 +36,7 @@
 #include "libkv/node/maintenance/damage.h"
 #include "libkv/node/maintenance/dropped_keyspaces.h"
 #include "libkv/node/maintenance/hint_answers.h"
+#include "libkv/node/maintenance/hint_expiry.h"
 #include "libkv/node/maintenance/hint_promotion.h"
 #include "libkv/node/maintenance/intent_search.h"
 #include "libkv/node/maintenance/keyspace_census.h"
@@ -146,8 +147,10 @@ class Replica {
   std::vector<PartitionKey> held() const { return core_.partitions.held(); }
   PartitionChecks& checks() { return checks_; }
   const IntentSearch& intents() const { return intents_; }
+  HintExpiry& hint_expiry() { return hint_expiry_; }
   KeyspaceCensus& census() { return census_; }
   ReplicaCounters counters() const;
+  bool has_counted_hints() const { return core_.partitions.hint_tally.is_counted(); }
   /// Returns true if it has hints to deliver or repairs that it owes.
   bool has_backlog() const {
     return core_.partitions.hint_tally.count() + core_.partitions.owed.size() > 0;
@@ -209,6 +212,7 @@ class Replica {
   OwedAnswers owed_;
   Damage damage_;
   HintPromotion promotion_;
+  HintExpiry hint_expiry_{core_};
   MovedCopies moved_;
   DroppedKeyspaces dropped_;
   Purges purges_;

@@ -206,6 +206,9 @@ class FieldReader {
   static constexpr uint64_t enum_max(msg::IntentPoll) {
     return static_cast<uint64_t>(msg::IntentPoll::resume);
   }
+  static constexpr uint64_t enum_max(msg::Coverage) {
+    return static_cast<uint64_t>(msg::Coverage::incomplete);
+  }
   static constexpr uint64_t enum_max(msg::TxnAction) {
     return static_cast<uint64_t>(msg::TxnAction::probe);
   }

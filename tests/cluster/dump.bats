@@ -222,7 +222,9 @@ PYTHON
   assert_exit 6 kv-restore --timeout 500ms <cut-dump
   assert_exit 3 kv-restore --timeout 2s <dump
   assert_exit 0 kv-dump --sloppy --r 1
-  cmp out dump
+  grep -q 'warning: the dump is incomplete' err
+  # Only the last block's body and checksum differ.
+  cmp <(head -c -11 out) <(head -c -11 dump)
   assert_exit 8 bash -c 'kv-dump --sloppy --r 1 >/dev/full'
 }
 

@@ -192,6 +192,12 @@ leave_free() {
   await 60 kv-put --w all --timeout 1s after v
 }
 
+@test "five equal disks fill up and are emptied, and every get and complete backup is right" {
+  start_cluster 5 --partitions 16
+  for member in 1 2 3 4 5; do use_small_disk "$member" 160m; done
+  "$BATS_TEST_DIRNAME/fill_disks.py" backups
+}
+
 @test "a transaction whose locks would fill the disks is refused, and leaves none" {
   start_cluster 3 --partitions 4
   use_small_disk 1 300m

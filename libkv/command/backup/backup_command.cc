@@ -31,6 +31,7 @@ Report backup_report(const Backup& backup) {
   Report keyspaces = Report::array(), lacks = Report::array();
   for (const auto& [name, saved] : backup.saved) {
     Report keyspace = Report::object().set("name", name).set("keys", saved.keys);
+    keyspace.set("complete", !saved.is_incomplete());
     if (backup.may_be_torn(name) || saved.transactions == SavedTransactions::whole)
       keyspace.set("whole_transactions", !backup.may_be_torn(name));
     keyspaces.append(std::move(keyspace));
@@ -52,9 +53,12 @@ std::vector<std::string> backup_row(const ListedBackup& listed) {
   std::string lacks;
   for (const auto& [name, why] : backup.omitted)
     lacks.append(lacks.empty() ? "" : ",").append(name).append(":").append(to_string(why));
-  for (const auto& [name, saved] : backup.saved)
+  for (const auto& [name, saved] : backup.saved) {
+    if (saved.may_lack_writes)
+      lacks.append(lacks.empty() ? "" : ",").append(name).append(":incomplete");
     if (saved.transactions == SavedTransactions::torn)
       lacks.append(lacks.empty() ? "" : ",").append(name).append(":whole-transactions");
+  }
   return {listed.path,
           time,
           backup.is_incremental() ? "incremental" : "full",
@@ -73,7 +77,7 @@ Result<ExitCode> print_backup_list(const BackupOptions& options, const Messages&
     table.add(backup_row(*each));
     if (each->backup) {
       reports.append(backup_report(*each->backup));
-      warn_if_torn(*each->backup, messages);
+      warn_if_incomplete(*each->backup, messages);
     } else {
       reports.append(
           Report::object().set("path", each->path).set("error", each->backup.error().what));
@@ -85,14 +89,17 @@ Result<ExitCode> print_backup_list(const BackupOptions& options, const Messages&
 
 Result<MadeBackup> verify_backup(const BackupOptions& options, const Messages& messages) {
   KV_ASSIGN(Backup backup, find_backup({options.directory}));
+  ExitCode code = ExitCode::done;
   for (const auto& [name, saved] : backup.saved) {
     KV_TRY(ChainVerifier().verify(backup, name));
+    const bool is_whole = !saved.may_lack_writes && !backup.may_be_torn(name);
+    if (saved.is_incomplete() || (!is_whole && options.needs_whole_transactions))
+      code = ExitCode::no;
     if (!options.quiet)
-      messages.say("keyspace " + name + (backup.may_be_torn(name) ? " is undamaged" : " is whole") +
-                   ", with " + std::to_string(saved.keys) + " keys");
+      messages.say("keyspace " + name + (is_whole ? " is whole" : " is undamaged") + ", with " +
+                   std::to_string(saved.keys) + " keys");
   }
-  const bool is_torn = warn_if_torn(backup, messages);
-  ExitCode code = is_torn && options.needs_whole_transactions ? ExitCode::no : ExitCode::done;
+  warn_if_incomplete(backup, messages);
   for (const auto& [name, why] : backup.omitted) {
     if (why == Omission::failed) code = ExitCode::no;
     if (why == Omission::failed || !options.quiet) messages.say(omission_text(name, why));
@@ -111,10 +118,11 @@ Status check_backup_options(const BackupOptions& options) {
   if (!options.keyspaces.empty() && !options.excluded.empty())
     return usage("--keyspace and --exclude exclude each other");
   if ((options.verify || options.list) &&
-      (options.keep || options.incremental || options.chooses_keyspaces()))
+      (options.keep || options.incremental || options.chooses_keyspaces() ||
+       options.scan.accepts_gaps()))
     return usage(
-        "--verify and --list make no backup, so they take no --keep, --incremental, --keyspace or "
-        "--exclude");
+        "--verify and --list make no backup, so they take no --keep, --incremental, --keyspace, "
+        "--exclude, --r or --sloppy");
   return {};
 }
 

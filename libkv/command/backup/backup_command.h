@@ -8,6 +8,7 @@
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
+#include "libkv/command/backup/live_keys.h"
 
 namespace kv {
 
@@ -17,6 +18,7 @@ struct BackupOptions {
   std::vector<std::string> keyspaces, excluded;
   bool incremental = false, verify = false, list = false, json = false, quiet = false;
   bool needs_whole_transactions = false;
+  LiveScanOptions scan;  ///< With --r and --sloppy.
 
   bool chooses_keyspaces() const { return !keyspaces.empty() || !excluded.empty(); }
 };

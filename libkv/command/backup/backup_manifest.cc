@@ -15,11 +15,21 @@ namespace kv {
 
 namespace {
 
-/// Version 0.3.0 reads the first format. It must refuse a backup that has deltas or omissions.
-constexpr BytesView kFullManifestStart = "kv-backup 1\n", kManifestStart = "kv-backup 2\n";
+constexpr unsigned kManifestVersionMax = 3;
 constexpr size_t kBackupFileBytesMax = 64u << 20;
 /// On disk: never change.
 constexpr std::array kOmissionNames = {"failed", "dropped", "excluded", "unselected"};
+
+std::string first_line(unsigned version) {
+  return "kv-backup " + std::to_string(version) + "\n";
+}
+
+/// Returns the lowest version whose readers do not mistake the backup for a full and complete one.
+unsigned manifest_version(const Backup& backup) {
+  const auto lacks_writes = [](const auto& each) { return each.second.may_lack_writes; };
+  if (std::ranges::any_of(backup.saved, lacks_writes)) return 3;
+  return backup.is_incremental() || !backup.omitted.empty() ? 2 : 1;
+}
 
 std::string check_line(BytesView text) {
   return "check " + std::to_string(hash64(text)) + "\n";
@@ -46,6 +56,8 @@ bool parse_manifest_line(const std::string& line, Backup* backup, uint64_t* map_
   } else if (label == "transactions" && words >> name >> word) {
     backup->saved[name].transactions =
         word == "whole" ? SavedTransactions::whole : SavedTransactions::torn;
+  } else if (label == "incomplete" && words >> name) {
+    backup->saved[name].may_lack_writes = true;
   } else if (label == "lacks" && words >> name >> word) {
     const auto* known = std::ranges::find(kOmissionNames, word);
     if (known == kOmissionNames.end()) return false;
@@ -72,19 +84,20 @@ std::string backup_title(const Backup& backup) {
          time_text(backup.time);
 }
 
-bool warn_if_torn(const Backup& backup, const Messages& messages,
-                  const std::optional<std::string>& only) {
-  bool is_any = false;
+void warn_if_incomplete(const Backup& backup, const Messages& messages,
+                        const std::optional<std::string>& only) {
   for (const auto& [name, saved] : backup.saved) {
-    if (only.value_or(name) != name || !backup.may_be_torn(name)) continue;
-    is_any = true;
+    if (only.value_or(name) != name) continue;
+    if (saved.may_lack_writes)
+      messages.say("warning: keyspace " + name + " in " + backup.path +
+                   " is incomplete: it may lack writes of members that could not be read");
+    if (!backup.may_be_torn(name)) continue;
     messages.say("warning: keyspace " + name + " in " + backup.path +
                  " may contain only a part of some transactions" +
                  (saved.transactions == SavedTransactions::unrecorded
                       ? ", because a version before 0.5.0 has saved it"
                       : ""));
   }
-  return is_any;
 }
 
 bool Backup::may_be_torn(const std::string& keyspace) const {
@@ -112,8 +125,8 @@ std::string Backup::file_name(const std::string& keyspace, size_t index) const {
 
 std::string manifest_text(const Backup& backup, BytesView map_bytes) {
   std::ostringstream text;
-  text << (backup.is_incremental() || !backup.omitted.empty() ? kManifestStart : kFullManifestStart)
-       << "time " << time_text(backup.time) << "\nmap " << hash64(map_bytes) << '\n';
+  text << first_line(manifest_version(backup)) << "time " << time_text(backup.time) << "\nmap "
+       << hash64(map_bytes) << '\n';
   for (const auto& [name, saved] : backup.saved)
     text << "keyspace " << name << ' ' << saved.keys << '\n';
   // Version 0.3.0 stops reading at this line, because its third word is not a number.
@@ -126,6 +139,8 @@ std::string manifest_text(const Backup& backup, BytesView map_bytes) {
     if (saved.transactions != SavedTransactions::unrecorded)
       text << "transactions " << name
            << (saved.transactions == SavedTransactions::whole ? " whole\n" : " torn\n");
+  for (const auto& [name, saved] : backup.saved)
+    if (saved.may_lack_writes) text << "incomplete " << name << '\n';
   for (const auto& [name, why] : backup.omitted)
     text << "lacks " << name << ' ' << to_string(why) << '\n';
   return text.str() + check_line(text.str());
@@ -142,7 +157,9 @@ Result<Backup> read_backup(const std::string& path) {
   KV_ASSIGN(const std::string map_bytes, read_file(path + "/cluster.map", kBackupFileBytesMax));
   const std::string body = text.substr(0, text.rfind("check "));
   if (body + check_line(body) != text) return corrupt("/MANIFEST is damaged");
-  if (!body.starts_with(kFullManifestStart) && !body.starts_with(kManifestStart))
+  unsigned version = kManifestVersionMax;
+  while (version > 0 && !body.starts_with(first_line(version))) --version;
+  if (version == 0)
     return fail(ErrorKind::format, path + ": written by a newer version of kv-backup");
   Backup backup;
   backup.path = path;

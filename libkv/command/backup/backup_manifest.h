@@ -31,6 +31,9 @@ struct SavedKeyspace {
   /// The checksum of the full dump, and then of each delta. Version 0.3.0 recorded none.
   std::vector<std::optional<uint64_t>> files;
   SavedTransactions transactions = SavedTransactions::unrecorded;
+  bool may_lack_writes = false;  ///< Members that could have acknowledged some were not read.
+
+  bool is_incomplete() const { return may_lack_writes || transactions == SavedTransactions::torn; }
 };
 
 /// Why a backup lacks a keyspace of its cluster map.
@@ -68,9 +71,9 @@ struct Backup {
   bool may_be_torn(const std::string& keyspace) const;
 };
 
-/// Warns of each keyspace that may be torn, or of `only` that one. Returns true if there is any.
-bool warn_if_torn(const Backup& backup, const Messages& messages,
-                  const std::optional<std::string>& only = {});
+/// Warns of each keyspace that may lack writes or be torn, or of `only` that one.
+void warn_if_incomplete(const Backup& backup, const Messages& messages,
+                        const std::optional<std::string>& only = {});
 
 /// Names the backup, its cluster and its time.
 std::string backup_title(const Backup& backup);

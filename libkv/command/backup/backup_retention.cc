@@ -16,28 +16,18 @@ struct KeptBackup {
   std::set<std::string> sound;
 };
 
-bool is_replaced(const std::string& keyspace, const std::vector<KeptBackup>& newer,
-                 uint64_t count) {
+/// An incomplete copy replaces only incomplete ones.
+bool is_replaced(const std::string& keyspace, bool is_incomplete,
+                 const std::vector<KeptBackup>& newer, uint64_t count) {
   uint64_t copies = 0, since_drop = 0, exclusions = 0;
   for (const auto& [backup, sound] : newer) {
     const auto omitted = backup->omitted.find(keyspace);
-    copies += sound.count(keyspace);
+    if (sound.contains(keyspace) && (is_incomplete || !backup->saved.at(keyspace).is_incomplete()))
+      ++copies;
     since_drop += backup->map.keyspace(keyspace) == nullptr ? 1 : 0;
     exclusions += omitted != backup->omitted.end() && omitted->second == Omission::excluded ? 1 : 0;
   }
   return copies + since_drop + (copies > 0 ? exclusions : 0) >= count;
-}
-
-bool is_last_with_whole_transactions(const Backup& backup, const std::string& keyspace,
-                                     const std::vector<KeptBackup>& newer) {
-  if (backup.saved.at(keyspace).transactions != SavedTransactions::whole) return false;
-  bool has_torn = false;
-  for (const KeptBackup& kept : newer) {
-    if (!kept.sound.contains(keyspace)) continue;
-    if (!kept.backup->may_be_torn(keyspace)) return false;
-    has_torn = true;
-  }
-  return has_torn;
 }
 
 std::set<ino_t> data_files_of(const ListedBackup& listed) {
@@ -69,8 +59,7 @@ std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
     const Backup& backup = *listed.backup;
     if (backup.map.cluster != map.cluster) continue;
     if (whole >= count && std::ranges::all_of(backup.saved, [&](const auto& each) {
-          return is_replaced(each.first, kept, count) &&
-                 !is_last_with_whole_transactions(backup, each.first, kept);
+          return is_replaced(each.first, each.second.is_incomplete(), kept, count);
         })) {
       surplus.insert(surplus.begin(), backup.path);
       continue;

@@ -14,8 +14,8 @@ namespace kv {
 ///
 /// - the newest `count` whole backups, and the damaged ones among them, of which it warns;
 /// - the newest `count` sound copies of each keyspace. Backups from after its drop count as copies.
-///   So do those that exclude it, but they never displace its last copy;
-/// - the newest copy of a keyspace with whole transactions, if all later ones are torn;
+///   So do those that exclude it, but they never displace its last copy.
+///   An incomplete copy displaces no complete one;
 /// - those of other clusters than `map`'s, so that a new, empty cluster cannot displace them.
 ///
 /// REQUIRES: `all` is sorted newest first.

@@ -78,12 +78,9 @@ Result<DumpedKey> ChangedKeys::with_values(const Change& change) {
   if (DumpedKey got = dumped_key_of(key, change.got->value().record);
       outlined_key(got) == change.key)
     return got;
-  const std::string from(key.view());
-  KeyScan scan(session_, {.prefix = {}, .from = from, .to = from + '\0'},
-               dump_request(session_, {}));
-  KV_ASSIGN(const auto page, scan.next());
-  vanished_ += page.empty() ? 1 : 0;
-  return page.empty() ? DumpedKey{key, {}} : dumped_key_of(key, page[0].record);
+  KV_ASSIGN(const auto found, live_.scan().read_key(key.view()));
+  vanished_ += found ? 0 : 1;
+  return found ? dumped_key_of(key, found->record) : DumpedKey{key, {}};
 }
 
 }  // namespace kv

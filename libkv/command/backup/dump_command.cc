@@ -16,8 +16,18 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
   KV_ASSIGN(Session session, Session::open(flags));
   LiveKeys keys(session, options.scan);
   Output output;
-  KV_TRY(DumpWriter(output).write_all(keys));
+  DumpWriter writer(output);
+  if (Status written = writer.write_keys(keys); !written) {
+    if (written.error().kind == ErrorKind::unavailable && !options.scan.accepts_gaps())
+      written.error().what +=
+          "; kv-status names the cure, and --sloppy --r 1 dumps what can be read";
+    return fail(written.error());
+  }
+  const std::string& gap = keys.scan().gap();
+  KV_TRY(writer.finish(!gap.empty()));
   keys.scan().warn_if_doubtful(messages);
+  if (!gap.empty()) messages.say("warning: the dump is incomplete: " + gap);
+  if (keys.scan().is_unchecked()) warn_of_unchecked_scan(session.settings().keyspace, messages);
   KV_TRY(output.finish());
   messages.say(keys.summary());
   return ExitCode::done;
@@ -52,6 +62,7 @@ struct OpenedBackup {
   std::unique_ptr<KeySource> keys;
   std::string name;  ///< Of the keyspace and the backup.
   std::shared_ptr<Descriptor> read_lock;
+  bool is_incomplete = false;
 };
 
 Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags,
@@ -60,10 +71,10 @@ Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags
   const std::string keyspace(settings.text("client.keyspace"));
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, keyspace}));
   KV_TRY(ChainVerifier().verify(backup, keyspace));
-  warn_if_torn(backup, messages, keyspace);
+  warn_if_incomplete(backup, messages, keyspace);
   KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
   return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path,
-                      backup.read_lock};
+                      backup.read_lock, backup.saved.at(keyspace).may_lack_writes};
 }
 
 Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,
@@ -71,7 +82,8 @@ Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flag
   KV_ASSIGN(const OpenedBackup backup, open_verified(options, flags, messages));
   Output output;
   DumpWriter writer(output);
-  KV_TRY(writer.write_all(*backup.keys));
+  KV_TRY(writer.write_keys(*backup.keys));
+  KV_TRY(writer.finish(backup.is_incomplete));
   KV_TRY(output.finish());
   messages.say("dumped " + std::to_string(writer.counts().keys) + " keys from " + backup.name);
   return ExitCode::done;
@@ -97,20 +109,14 @@ ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Me
   if (!options.from && options.as_of) return tell_usage(messages, "--as-of needs --from");
   if (!options.from && options.json_lines)
     return tell_usage(messages, "--jsonl needs --from: to read the cluster, use kv-scan --jsonl");
-  if (options.from && (options.scan.sloppy || options.scan.r.count != 0))
+  if (options.from && options.scan.accepts_gaps())
     return tell_usage(messages,
                       "--r and --sloppy cannot be used with --from, which reads no replicas");
   if (!options.json_lines && ::isatty(STDOUT_FILENO) != 0)
     return tell_usage(messages, "stdout is a terminal, and a dump is binary: use kv-dump >FILE");
   const auto run = options.json_lines ? print_backup : options.from ? dump_backup : dump_cluster;
   const Result<ExitCode> code = run(options, flags, messages);
-  if (code) return *code;
-  Error error = code.error();
-  if (error.what.find(in_words(Answer::refilling)) != std::string::npos)
-    error.what +=
-        "; kv-status says whether that will pass or needs kv-member accept-loss, and --sloppy "
-        "--r 1 dumps what is left";
-  return tell_failure(messages, error);
+  return code ? *code : tell_failure(messages, code.error());
 }
 
 }  // namespace kv

@@ -23,7 +23,7 @@ constexpr size_t kBlockBytesTarget = 256u << 10;
 /// target.
 constexpr size_t kBlockBytesMax = limits::frame_bytes_max + kBlockBytesTarget;
 
-enum class BodyKind : char { keys = 1, end = 2 };
+enum class BodyKind : char { keys = 1, end = 2, incomplete_end = 3 };
 
 uint32_t check_of_length(uint32_t length, uint64_t chain) {
   std::string bytes;
@@ -112,21 +112,26 @@ Status DumpWriter::write_block() {
   return sink_.write(tail);
 }
 
-Status DumpWriter::finish() {
+Status DumpWriter::finish(bool is_incomplete) {
   if (!has_begun_) KV_TRY(begin());
   if (!body_.empty()) KV_TRY(write_block());
-  body_.push_back(static_cast<char>(BodyKind::end));
+  body_.push_back(static_cast<char>(is_incomplete ? BodyKind::incomplete_end : BodyKind::end));
   append_varint(body_, counts_.keys);
   append_varint(body_, counts_.siblings);
   return write_block();
 }
 
-Status DumpWriter::write_all(KeySource& source) {
+Status DumpWriter::write_keys(KeySource& source) {
   for (;;) {
     KV_ASSIGN(auto key, source.next());
-    if (!key) return finish();
+    if (!key) return {};
     KV_TRY(write(std::move(*key)));
   }
+}
+
+Status DumpWriter::write_all(KeySource& source) {
+  KV_TRY(write_keys(source));
+  return finish();
 }
 
 tl::unexpected<Error> DumpReader::damaged(const std::string& what) const {
@@ -189,7 +194,8 @@ Status DumpReader::read_block() {
   block_ = SharedBytes(std::move(body));
   body_ = ByteReader(block_.view());
   const auto kind = static_cast<BodyKind>(body_.take_word<char>());
-  if (kind == BodyKind::end) return read_end(body_);
+  is_incomplete_ = kind == BodyKind::incomplete_end;
+  if (kind == BodyKind::end || is_incomplete_) return read_end(body_);
   if (kind != BodyKind::keys || body_.at_end()) return damaged("a block has an unknown type");
   return {};
 }

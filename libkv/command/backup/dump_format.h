@@ -12,6 +12,8 @@
 //            u8 2, varint keys, varint        sibling   varint expiry, sized value
 //            siblings: the end of the dump              expiry  microseconds since 1970; 0: none
 //
+// An end block that begins with 3 in place of 2 marks a dump that may lack acknowledged writes.
+//
 // As each checksum is the next one's seed, a block that is missing, doubled or from another dump is
 // noticed at once. Equal contents give equal bytes, whichever cluster they come from: there is no
 // time, name or dot in a dump. On disk: never change.
@@ -79,7 +81,9 @@ class DumpWriter {
   /// except in a delta.
   Status write(DumpedKey key);
   /// The end, without which a reader takes the dump for cut. The last call.
-  Status finish();
+  Status finish(bool is_incomplete = false);
+  /// Writes all keys of `source`.
+  Status write_keys(KeySource& source);
   /// Writes all keys of `source`, and calls finish().
   Status write_all(KeySource& source);
   /// After finish(), this depends on every byte of the dump.
@@ -110,6 +114,8 @@ class DumpReader final : public KeySource {
   /// After the last key, this equals the writer's checksum().
   uint64_t checksum() const { return chain_; }
   const DumpCounts& counts() const { return counts_; }  ///< Of what next() has returned.
+  /// After the last key: true if the dump says that it may lack acknowledged writes.
+  bool is_incomplete() const { return is_incomplete_; }
 
  private:
   Status read_header();
@@ -124,7 +130,7 @@ class DumpReader final : public KeySource {
   uint64_t offset_ = 0;       ///< Of the bytes taken so far.
   uint64_t block_begin_ = 0;  ///< The offset of the block that is being read.
   uint64_t chain_ = 0;
-  bool has_begun_ = false, is_over_ = false;
+  bool has_begun_ = false, is_over_ = false, is_incomplete_ = false;
   SharedBytes block_;
   ByteReader body_{BytesView()};
   DumpCounts counts_;

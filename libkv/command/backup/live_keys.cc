@@ -4,13 +4,24 @@
 
 namespace kv {
 
+namespace {
+
 msg::ClientScan dump_request(const Session& session, const LiveScanOptions& options) {
   auto request = session.request<msg::ClientScan>();
   request.r = options.r.count;
   request.strict = !options.sloppy;
   request.everywhere = true;
   request.salvage = options.sloppy || options.r.count == 1;
+  request.coverage = options.accepts_gaps() || options.is_for_comparison ? msg::Coverage::incomplete
+                                                                         : msg::Coverage::complete;
   return request;
+}
+
+}  // namespace
+
+void warn_of_unchecked_scan(const std::string& keyspace, const Messages& messages) {
+  messages.say("warning: a coordinator of an earlier release has read keyspace " + keyspace +
+               ", so writes that are still hints may be missing: upgrade all members");
 }
 
 LiveKeys::LiveKeys(Session& session, const LiveScanOptions& options)
@@ -18,7 +29,8 @@ LiveKeys::LiveKeys(Session& session, const LiveScanOptions& options)
       scan_(session, dump_request(session, options),
             {{.prefix = options.prefix, .from = {}, .to = {}},
              options.partitions,
-             options.meanwhile}),
+             options.meanwhile,
+             options.reads_what_is_left}),
       began_(session.clock().now()),
       shows_progress_(options.shows_progress) {}
 

@@ -1,7 +1,7 @@
 // Scans the keys of the session's keyspace in the form that a dump has. Not thread-safe.
 //
-// The scan reads every replica that is up. It is strict by default, so R replicas must be whole. A
-// sloppy scan also counts a replica that is refilling, and could lack keys without an error.
+// The scan reads the hints and every replica that is up. By default it fails if the other members
+// could have acknowledged a write on their own.
 #pragma once
 
 #include <optional>
@@ -22,10 +22,15 @@ struct LiveScanOptions {
   bool shows_progress = true;                ///< On a terminal.
   std::vector<PartitionId> partitions = {};  ///< As in MergedScan::Options.
   std::function<Status()> meanwhile = {};    ///< The same.
+  bool reads_what_is_left = false;           ///< The same.
+  bool is_for_comparison = false;            ///< The keyspace's R suffices.
+
+  /// Returns true if the user has chosen a quorum, whose result may be incomplete.
+  bool accepts_gaps() const { return sloppy || r.count != 0; }
 };
 
-/// Returns the request with which LiveKeys scans.
-msg::ClientScan dump_request(const Session& session, const LiveScanOptions& options);
+/// Says that a coordinator could not check whether the keyspace was read completely.
+void warn_of_unchecked_scan(const std::string& keyspace, const Messages& messages);
 
 class LiveKeys final : public KeySource {
  public:

@@ -18,6 +18,7 @@ namespace {
 
 /// Bounds the memory and the open files of a reader, and the backups that one damaged file spoils.
 constexpr size_t kDeltasMax = 60;
+constexpr const char* kCure = "; see kv-status, and make another backup";
 
 bool is_long_chain(const std::vector<ChainVerifier::File>& files) {
   // Below this size, the files' headers would decide.
@@ -49,6 +50,15 @@ class BackupRun {
     ExitCode code = ExitCode::done;
     for (const auto& [name, error] : failures_)
       code = combine(code, tell_failure(messages_, {error.kind, lack_text(name, error)}));
+    for (const auto& [name, why] : gaps_) {
+      if (!backup_.saved.contains(name)) continue;
+      const std::string text = "the backup of keyspace " + name + " is incomplete: " + why;
+      if (options_.scan.accepts_gaps()) {
+        messages_.say("warning: " + text);
+      } else {
+        code = combine(code, tell_failure(messages_, {ErrorKind::unavailable, text + kCure}));
+      }
+    }
     if (const auto removed = options_.keep ? remove_surplus(map, *options_.keep, false) : 0;
         !removed)
       code = combine(code, tell_failure(messages_, removed.error()));
@@ -91,6 +101,7 @@ class BackupRun {
 
   Status write_backup(const ClusterMap& map) {
     failures_.clear();
+    gaps_.clear();
     KV_ASSIGN(earlier_, list_backups(options_.directory));
     KV_ASSIGN(backup_, store_.begin(map, session_.cluster_time(), earlier_));
     for (const Keyspace& keyspace : map.keyspaces) {
@@ -161,11 +172,17 @@ class BackupRun {
     const std::string path = earlier.back();
     earlier.pop_back();
     session_.use_keyspace(name);
-    KV_ASSIGN(const SavedFile file, save_keyspace(session_, store_,
-                                                  {keyspace, backup_.map.partition_bits, earlier,
-                                                   path, !options_.quiet}));
+    LiveScanOptions scan = options_.scan;
+    scan.shows_progress = !options_.quiet;
+    KV_ASSIGN(const SavedFile file,
+              save_keyspace(session_, store_,
+                            {keyspace, backup_.map.partition_bits, earlier, path, scan}));
     saved.keys = file.keys;
     saved.files.back() = file.checksum;
+    saved.may_lack_writes = !file.gap.empty();
+    if (saved.may_lack_writes) gaps_[name] = file.gap;
+    if (file.is_unchecked && keyspace.kind == KeyspaceKind::ap)
+      warn_of_unchecked_scan(name, messages_);
     inform(file.summary);
     if (keyspace.may_have_intents()) saved.transactions = SavedTransactions::whole;
     return file.why_torn.empty() ? Status() : note_torn(name, file.why_torn);
@@ -176,8 +193,7 @@ class BackupRun {
     if (options_.needs_whole_transactions)
       return fail(ErrorKind::unavailable, "its transactions cannot be kept whole, because " + why);
     backup_.saved.at(name).transactions = SavedTransactions::torn;
-    messages_.say("warning: the backup of keyspace " + name +
-                  " may contain only a part of some transactions, because " + why);
+    gaps_.try_emplace(name, "it may contain only a part of some transactions, because " + why);
     return {};
   }
 
@@ -208,7 +224,8 @@ class BackupRun {
   ChainVerifier verifier_;
   std::vector<ListedBackup> earlier_;
   Backup backup_;
-  std::map<std::string, Error> failures_;  ///< By keyspace.
+  std::map<std::string, Error> failures_;    ///< By keyspace.
+  std::map<std::string, std::string> gaps_;  ///< Why a saved keyspace is incomplete.
 };
 
 }  // namespace

@@ -19,6 +19,7 @@ namespace {
 Result<bool> has_no_keys(Session& session) {
   auto request = session.request<msg::ClientScan>();
   request.keys_only = request.strict = request.everywhere = true;
+  request.coverage = msg::Coverage::incomplete;
   KV_ASSIGN(const auto page, KeyScan(session, {}, request, 1).next());
   return page.empty();
 }
@@ -155,7 +156,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   Output output;
   KV_TRY(output.write(plan));
   KV_TRY(output.flush());
-  warn_if_torn(backup, messages, only);
+  warn_if_incomplete(backup, messages, only);
   for (const KeyspaceStep& step : steps) {
     const Keyspace* there = held.map.keyspace(step.wanted.name);
     if (there == nullptr || !there->is_read_only) continue;

@@ -101,7 +101,11 @@ class Restore {
       puts_.work_until_readable(input);
     });
     DumpReader reader(source);
-    return run(reader);
+    const ExitCode code = run(reader);
+    if (reader.is_incomplete())
+      messages_.say(
+          "warning: the dump is incomplete: it may lack writes of members that could not be read");
+    return code;
   }
 
   ExitCode run(KeySource& reader) {
@@ -253,6 +257,7 @@ class Restore {
     for (const DumpedSibling& sibling : siblings) {
       msg::ClientPut put = new_put(*key);
       put.value = sibling.value;
+      put.restores = siblings.size() > 1;
       if (sibling.expiry || keyspace_has_ttl_ == true)
         session_.expire_at(sibling.expiry.value_or(kNeverExpires), &put);
       // --keep-existing must not replace a value that was written since the get.

@@ -25,7 +25,8 @@ class RangeChanges final : public KeySource {
       : session_(session),
         options_(options),
         pass_(pass),
-        live_(session, {.prefix = options.prefix, .shows_progress = false}),
+        live_(session,
+              {.prefix = options.prefix, .shows_progress = false, .is_for_comparison = true}),
         comparison_(saved, live_) {}
 
   Result<std::optional<DumpedKey>> next() override {
@@ -102,13 +103,18 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
                                const Messages& messages) {
   const std::string& name = session.settings().keyspace;
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
+  if (options.exact && backup.saved.at(name).may_lack_writes && !is_backup(*options.from))
+    return fail(ErrorKind::invalid,
+                "keyspace " + name + " in " + backup.path +
+                    " is incomplete, so --exact could delete keys that it only lacks: name this "
+                    "backup or a complete one with --from (see kv-backup --list)");
   KV_ASSIGN(const Report keyspace, range_target(session, options, messages));
   KV_TRY(ChainVerifier().verify(backup, name));
   KV_ASSIGN(const auto saved, open_chain(backup, name, options.prefix.value_or("")));
   Output output;
   KV_TRY(output.write(backup_title(backup) + ":\n"));
   KV_TRY(output.flush());
-  warn_if_torn(backup, messages, name);
+  warn_if_incomplete(backup, messages, name);
   // Under a size limit, the keys that make room must go before those that need it.
   const bool makes_room_first = !options.dry_run && number_at(keyspace, {"bytes_max"}) != 0;
   RangeChanges changes(session, *saved, options, makes_room_first ? Pass::shrinking : Pass::all);

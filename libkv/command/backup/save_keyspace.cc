@@ -116,9 +116,21 @@ class KeyspaceSave {
 
   // Scans.
 
+  LiveScanOptions scan_options(std::vector<PartitionId> partitions) {
+    LiveScanOptions options = request_.scan;
+    options.partitions = std::move(partitions);
+    options.meanwhile = [this] { return advance_chase(); };
+    options.reads_what_is_left = true;
+    return options;
+  }
+
+  void note_coverage(const MergedScan& scan) {
+    if (saved_.gap.empty()) saved_.gap = scan.gap();
+    saved_.is_unchecked |= scan.is_unchecked();
+  }
+
   Status scan_all() {
-    LiveKeys live(session_, {.shows_progress = request_.shows_progress,
-                             .meanwhile = [this] { return advance_chase(); }});
+    LiveKeys live(session_, scan_options({}));
     if (is_delta()) {
       KV_ASSIGN(const auto earlier, open_chain(request_.earlier_files, DumpKind::full));
       ChangedKeys changed(session_, *earlier, live);
@@ -128,6 +140,7 @@ class KeyspaceSave {
       KV_TRY(write_result([&](DumpWriter& writer) { return writer.write_all(live); }));
       saved_.keys = live.keys();
     }
+    note_coverage(live.scan());
     saved_.summary = live.summary();
     to_scan_.reset();
     return {};
@@ -135,9 +148,7 @@ class KeyspaceSave {
 
   Status scan_again() {
     const std::vector<PartitionId> partitions = std::exchange(to_scan_, {}).value();
-    LiveKeys live(session_, {.shows_progress = request_.shows_progress,
-                             .partitions = partitions,
-                             .meanwhile = [this] { return advance_chase(); }});
+    LiveKeys live(session_, scan_options(partitions));
     KV_ASSIGN(const auto known, open_all_files(request_.path));
     ChangedKeys changed(session_, *known, live, [&](BytesView key) {
       return std::ranges::binary_search(
@@ -145,6 +156,7 @@ class KeyspaceSave {
     });
     KV_ASSIGN(std::string path,
               write_temporary([&](DumpWriter& writer) { return writer.write_all(changed); }));
+    note_coverage(live.scan());
     later_files_.push_back(std::move(path));
     return compact(&later_files_);
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "libkv/command/backup/backup_store.h"
+#include "libkv/command/backup/live_keys.h"
 #include "libkv/command/session.h"
 
 namespace kv {
@@ -17,7 +18,7 @@ struct SaveRequest {
   unsigned partition_bits = 0;
   std::vector<std::string> earlier_files;  ///< If there are any, the new file is a delta.
   std::string path;
-  bool shows_progress = true;
+  LiveScanOptions scan;
 };
 
 struct SavedFile {
@@ -26,6 +27,9 @@ struct SavedFile {
   std::string summary;
   /// Why the file may contain a part of a transaction. Empty if it does not.
   std::string why_torn;
+  /// Why it may lack acknowledged writes. Empty if it does not.
+  std::string gap;
+  bool is_unchecked = false;  ///< As in MergedScan.
 };
 
 /// REQUIRES: the session uses the keyspace, and the store has begun a backup.

@@ -72,6 +72,52 @@ void MergedScan::want_page(size_t index) {
   if (!stream.cursor.is_over() && !std::exchange(stream.is_asked, true)) wanted_.push_back(index);
 }
 
+MergedScan::AskedPage MergedScan::ask(size_t stream, msg::ClientScan request) {
+  if (has_lowered_quorum_) {
+    request.coverage = msg::Coverage::incomplete;
+    request.r = 1;
+    request.salvage = true;
+    // A get for an outlined value would need the keyspace's R.
+    request.outlined = false;
+  }
+  const msg::Coverage coverage = request.coverage;
+  return {stream, coverage, PendingPage(session_, std::move(request))};
+}
+
+/// Returns true if the page has failed, and is to be asked for again with a lower quorum.
+bool MergedScan::lowers_quorum(const AskedPage& asked, const msg::ScanDone& done) {
+  const bool lowers = options_.reads_what_is_left && done.answer == Answer::unavailable &&
+                      asked.coverage == msg::Coverage::complete;
+  has_lowered_quorum_ |= lowers;
+  return lowers;
+}
+
+void MergedScan::note_coverage(const msg::ScanDone& done) {
+  is_unchecked_ |= done.coverage == msg::Coverage::unchecked;
+  if (!gap_.empty()) return;
+  if (done.coverage == msg::Coverage::incomplete) {
+    gap_ = done.detail;
+  } else if (done.doubtful > 0) {
+    gap_ = "some replicas have lost data, or have transactions that cannot be settled";
+  } else if (done.coverage == msg::Coverage::unchecked && has_lowered_quorum_) {
+    gap_ = "too few replicas answered";
+  }
+}
+
+Result<std::optional<msg::KeyRecord>> MergedScan::read_key(BytesView key) {
+  const std::string from(key);
+  ScanCursor cursor({.prefix = {}, .from = from, .to = from + '\0'}, whole_.request());
+  while (!cursor.is_over()) {
+    AskedPage asked = ask(0, cursor.request());
+    msg::ScanDone done = asked.page.wait();
+    if (lowers_quorum(asked, done)) continue;
+    KV_TRY(cursor.take(done));
+    note_coverage(done);
+    if (!done.records.empty()) return std::move(done.records.front());
+  }
+  return std::nullopt;
+}
+
 void MergedScan::ask_for_pages() {
   while (!wanted_.empty() && asked_.size() < kPagesAtOnce &&
          asked_.size() * largest_page_bytes_ <= kAskedPagesBytesMax) {
@@ -82,7 +128,7 @@ void MergedScan::ask_for_pages() {
     const double records =
         std::exchange(stream.share, 1) * static_cast<double>(page_records(outlined_));
     request.records_max = std::max(static_cast<uint32_t>(records), 1U);
-    asked_.emplace_back(wanted_.front(), PendingPage(session_, std::move(request)));
+    asked_.push_back(ask(wanted_.front(), std::move(request)));
     wanted_.pop_front();
   }
 }
@@ -90,11 +136,17 @@ void MergedScan::ask_for_pages() {
 Status MergedScan::take_pages() {
   for (auto next = asked_.begin(); next != asked_.end();) {
     const auto asked = next++;
-    if (!asked->second.is_ready()) continue;
-    Stream& stream = streams_[asked->first];
-    msg::ScanDone done = asked->second.wait();
+    if (!asked->page.is_ready()) continue;
+    const size_t index = asked->stream;
+    Stream& stream = streams_[index];
+    msg::ScanDone done = asked->page.wait();
+    const bool asks_again = lowers_quorum(*asked, done);
     asked_.erase(asked);
     stream.is_asked = false;
+    if (asks_again) {
+      want_page(index);
+      continue;
+    }
     // A kv-node or coordinator before 0.3.0 cannot read by partition.
     if (done.answer == Answer::invalid || (done.answer == Answer::ok && done.partitions == 0))
       can_read_spans_ = false;
@@ -104,6 +156,7 @@ Status MergedScan::take_pages() {
     }
     const uint32_t known_doubtful = stream.cursor.doubtful();
     KV_TRY(stream.cursor.take(done));
+    note_coverage(done);
     streams_doubtful_ += stream.cursor.doubtful() - known_doubtful;
     if (done.keyspace != 0) whole_.expect_keyspace(done.keyspace);
     if (done.more && stream_count_ == 1) span_ = done.span;

@@ -36,6 +36,8 @@ class MergedScan {
     std::vector<PartitionId> partitions = {};
     /// It is called many times a second, after the client has had a turn. An error ends the scan.
     std::function<Status()> meanwhile = {};
+    /// If a page cannot be complete, the scan goes on with one replica of each partition.
+    bool reads_what_is_left = false;
   };
 
   /// `request` says how to scan, and must not be in reverse. The session must outlive the scan.
@@ -47,7 +49,13 @@ class MergedScan {
   void set_outlined(bool outlined) { outlined_ = outlined; }
   /// Lets the session's requests advance, and waits for them for at most `limit`.
   Status turn(Duration limit);
+  /// Reads one key again, with its values. Returns nothing if it is absent.
+  Result<std::optional<msg::KeyRecord>> read_key(BytesView key);
   void warn_if_doubtful(const Messages& messages) const;
+  /// Returns why the pages so far may lack acknowledged writes, or an empty string.
+  const std::string& gap() const { return gap_; }
+  /// Returns true if a coordinator has not checked a page for that.
+  bool is_unchecked() const { return is_unchecked_; }
 
  private:
   struct Page {
@@ -65,6 +73,15 @@ class MergedScan {
     BytesView head() const { return pages.front().records[position].key.view(); }
   };
 
+  struct AskedPage {
+    size_t stream = 0;
+    msg::Coverage coverage = msg::Coverage::unchecked;
+    PendingPage page;
+  };
+
+  AskedPage ask(size_t stream, msg::ClientScan request);
+  bool lowers_quorum(const AskedPage& asked, const msg::ScanDone& done);
+  void note_coverage(const msg::ScanDone& done);
   void open_streams(size_t count);
   size_t fitting_streams() const;
   size_t page_records(bool outlined) const;
@@ -82,6 +99,8 @@ class MergedScan {
   PartitionSpan span_;  // Of the whole range. Unset until a page has told it.
   size_t stream_count_ = 1, next_stream_count_ = 1;
   bool can_read_spans_ = true;
+  bool has_lowered_quorum_ = false, is_unchecked_ = false;
+  std::string gap_;
   uint64_t bytes_since_opening_ = 0;
   SharedBytes last_key_;  // The last one that was returned.
   uint64_t rows_ = 0, doubtful_ = 0, streams_doubtful_ = 0;
@@ -91,7 +110,7 @@ class MergedScan {
   std::vector<std::pair<BytesView, size_t>> heap_;
   std::vector<size_t> empty_;  // The other streams, unless they have ended.
   std::deque<size_t> wanted_;
-  std::list<std::pair<size_t, PendingPage>> asked_;
+  std::list<AskedPage> asked_;
   size_t held_bytes_ = 0, largest_page_bytes_ = 0;
   double mean_value_bytes_ = 0;
 };

@@ -83,6 +83,14 @@ bool suffices(const Copies& copies, const Report& keyspace, const std::string& w
          });
 }
 
+/// A fallback replaces only a replica that answers no reads, and only if fewer than W do.
+bool takes_sloppy_puts(Copies writable, const Copies& readable, size_t slots,
+                       const Report& keyspace) {
+  const size_t replaceable = readable.slots < present(keyspace, "w") ? slots - readable.slots : 0;
+  writable.stand_ins = std::min(writable.stand_ins, replaceable);
+  return suffices(writable, keyspace, "w");
+}
+
 /// Those that serve: one that was wiped has no cluster map at first, and one that nobody finds
 /// where the map says has died, or moved.
 Members up_of(const Report& members) {
@@ -158,7 +166,8 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
       const Copies readable = copies(up, {}), whole = copies(up, refilling);
       const Copies writable = copies(takers, {});
       // If all copies refill, a sloppy read takes what they have.
-      const bool all_are_up = readable.slots == elements_at(row, {"slots"}).size();
+      const size_t slots = elements_at(row, {"slots"}).size();
+      const bool all_are_up = readable.slots == slots;
       bool reads = true, writes = true;
       for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
         if (number_at(keyspace, {"placement"}, id) != id) continue;
@@ -178,9 +187,9 @@ Failing failing_with(const ClusterSurvey& survey, const Members& up, const Membe
                           : is_strict(keyspace)
                               ? copies(takers, uncounted).slots > 0 &&
                                     suffices(copies(takers, unjudged), keyspace, "w")
-                              : suffices(writable, keyspace, "w");
-        failing.some_cp_reads |= is_cp && is_read && !is_written &&
-                                 copies(up, silent).slots < elements_at(row, {"slots"}).size();
+                              : takes_sloppy_puts(writable, readable, slots, keyspace);
+        failing.some_cp_reads |=
+            is_cp && is_read && !is_written && copies(up, silent).slots < slots;
         if (lacks_time) {
           is_read = is_read && !(is_cp && has_default_ttl(keyspace));
           is_written = is_written && !has_default_ttl(keyspace) && !flag_at(keyspace, {"lww"});

@@ -88,6 +88,8 @@ RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* 
   // Somebody may have seen the lock and aborted it, which leaves no trace.
   if (request.in_doubt && !KV_PLANTED(txn_remake_locks_in_doubt)) return outcome(Answer::busy);
   if (held) return {Answer::busy, {}, {}, may_wait_for(*held, request) ? held : SharedIntent()};
+  const uint64_t bytes_max = request.change->old_bytes_max;
+  if (bytes_max != 0 && draft->value_bytes() > bytes_max) return outcome(Answer::invalid);
   if (!draft->lock(*request.change, request.key.view())) return outcome(Answer::conflict);
   request.in_doubt = asked.is_new_doubt = true;
   return outcome(Answer::ok);

@@ -45,6 +45,7 @@ RegisterRequest::RegisterRequest(msg::TxnStep step, Instant now)
   change->intent = std::move(step.intent);
   change->expected = std::move(step.expected);
   change->returns_value = step.returns_value;
+  change->old_bytes_max = step.old_bytes_max;
 }
 
 // The value of a committed primary is up to date, so only a lock needs its intent gone. kv-repair's
@@ -92,7 +93,8 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
                       change.intent,
                       change.expected,
                       change.returns_value,
-                      std::move(put)};
+                      std::move(put),
+                      change.old_bytes_max};
 }
 
 const char* unmet_text(ConditionKind condition) {
@@ -123,6 +125,8 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
     Record& found = done.records.emplace_back().record;
     found.kind = RecordKind::linearizable;
     found.context = done.context;
+    if (request.verb() == ChangeVerb::lock && !record.siblings.empty())
+      done.old_bytes = record.siblings[0].value.size();
     // A locked value does not expire.
     if (request.change->returns_value &&
         !record.is_dead(request.verb() == ChangeVerb::lock ? WallTime() : now))

@@ -1,6 +1,7 @@
 #include "libkv/coordinator/cp/transaction_driver.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -40,7 +41,9 @@ TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Dura
       seed_(seed),
       bytes_max_(bytes_max),
       random_(seed),
-      found_(request_.keys.size()) {
+      found_(request_.keys.size()),
+      old_bytes_(request_.keys.size()),
+      shares_(request_.keys.size()) {
   const auto primary = std::ranges::min_element(request_.keys, {}, [](const msg::TxnKey& each) {
     return std::pair(!writes(each), each.key.view());
   });
@@ -196,6 +199,11 @@ void TransactionDriver::begin_attempt(StepActions* actions) {
     intent_.primary = key(primary_);
   }
   if (intent_.attempt.number == 0 || !KV_PLANTED(txn_send_locks_again)) ++intent_.attempt.number;
+  const uint64_t known = old_bytes();
+  const uint64_t spare = (limits::locked_bytes_for(bytes_max_) - known) / shares_.size() + 1;
+  for (size_t i = 0; i < shares_.size(); ++i) shares_[i] = old_bytes_[i] + spare;
+  const Duration for_old = std::max(old_values_patience_, patience_for(known));
+  intent_.patience += for_old - std::exchange(old_values_patience_, for_old);
   std::vector<size_t> others = other_keys();
   held_ = intent_at_primary();
   if (!others.empty() && !KV_PLANTED(txn_lock_all_at_once)) {
@@ -215,14 +223,22 @@ void TransactionDriver::lock(std::vector<size_t> indices, StepActions* actions) 
         i != primary_ && writes(request_.keys[i]) && KV_PLANTED(txn_write_without_intents);
     RegisterChange change = change_at(i, skips_intent ? ChangeVerb::put : ChangeVerb::lock);
     change.intent = i == primary_ ? held_ : at_others;
+    change.old_bytes_max = shares_[i];
     actions->add(key(i), std::move(change), lock_deadline_);
   }
 }
 
 void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
                                  StepActions* actions) {
+  if (refuses_old_values(answers, actions)) return;
   std::optional<size_t> failed;
+  bool needs_larger_shares = false;
   for (size_t i = 0; i < answers.size(); ++i) {
+    const uint64_t share = shares_[locking_[i]];
+    if (answers[i].answer == Answer::invalid && share != 0 && answers[i].old_bytes > share) {
+      needs_larger_shares = true;
+      continue;
+    }
     if (answers[i].answer == Answer::conflict) {
       if (locking_ == std::vector{primary_} && intent_.continued_by == PutId()) held_ = {};
       return refuse(locking_[i], actions);
@@ -254,6 +270,10 @@ void TransactionDriver::on_locks(const StepAnswers& answers, const Moment& at,
     return;
   }
   if (at.now >= lock_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
+  if (needs_larger_shares) {
+    actions->release = std::exchange(held_, {});
+    return pause(at, actions);
+  }
   if (phase_ == Phase::locking_primary) {
     phase_ = Phase::locking_others;
     return lock(other_keys(), actions);
@@ -328,6 +348,24 @@ void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
 }
 
 // Replying.
+
+uint64_t TransactionDriver::old_bytes() const {
+  return std::accumulate(old_bytes_.begin(), old_bytes_.end(), uint64_t{0});
+}
+
+/// Ends the transaction, and returns true, if the values that the locks have found are too large.
+bool TransactionDriver::refuses_old_values(const StepAnswers& answers, StepActions* actions) {
+  for (size_t i = 0; i < answers.size(); ++i)
+    if (is_decided(answers[i]) || answers[i].old_bytes > 0)
+      old_bytes_[locking_[i]] = answers[i].old_bytes;
+  const size_t bytes_max = limits::locked_bytes_for(bytes_max_);
+  if (old_bytes() <= bytes_max) return false;
+  abandon(Answer::invalid,
+          "the present values of its keys are over the limit of " + std::to_string(bytes_max) +
+              " bytes for a transaction: use fewer keys in each",
+          actions);
+  return true;
+}
 
 /// Ends the transaction, and returns true, if its reply would be too large.
 bool TransactionDriver::refuses_size(StepActions* actions) {

@@ -10,6 +10,9 @@
 //   attempt is over.
 // - Keys that are only read or compared are locked, too.
 // - A lock is sent once. If it has no answer, the attempt is given up, and the next has a new id.
+// - A lock rewrites the key's old value. So each gets a share of limits::locked_bytes_for(), and a
+//   key whose value is larger only reports its size. If all sizes fit, the next attempt has shares
+//   and a patience to match. Otherwise the transaction is refused.
 // - The commit succeeds only if the primary's intent is still pending. Anybody may abort it once
 //   the intent's patience is over. The next attempt then asks for twice the patience.
 //
@@ -88,6 +91,8 @@ class TransactionDriver {
   void on_aborted(const Moment& at, StepActions* actions);
   void pause(const Moment& at, StepActions* actions);
 
+  uint64_t old_bytes() const;
+  bool refuses_old_values(const StepAnswers& answers, StepActions* actions);
   bool refuses_size(StepActions* actions);
   void succeed(StepActions* actions);
   void refuse(size_t index, StepActions* actions);
@@ -105,8 +110,11 @@ class TransactionDriver {
   Intent intent_;       ///< Of the latest attempt, as the other keys get it.
   SharedIntent held_;   ///< The primary's intent, while the attempt may hold locks.
   Phase phase_ = Phase::pausing;
-  std::vector<size_t> locking_;  ///< The indices of the keys in the present batch of locks.
-  std::vector<Record> found_;    ///< By index: what the last read or lock has found.
+  std::vector<size_t> locking_;      ///< The indices of the keys in the present batch of locks.
+  std::vector<Record> found_;        ///< By index: what the last read or lock has found.
+  std::vector<uint64_t> old_bytes_;  ///< By index: the size of the value that a lock has found.
+  std::vector<uint64_t> shares_;     ///< By index: what the present attempt may lock.
+  Duration old_values_patience_{};   ///< The part of the intent's patience that is for those.
   Instant lock_deadline_{}, commit_deadline_{};
   Duration pause_ = 500us;
   unsigned passes_ = 0, conflicts_ = 0, commits_in_doubt_ = 0;

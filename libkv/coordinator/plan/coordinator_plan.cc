@@ -28,7 +28,7 @@ void Plan::hear(MemberNumber member) {
 
 void Plan::give_up(MemberNumber member) {
   for (Candidate& candidate : candidates)
-    if (candidate.member == member) candidate.up = candidate.live = false;
+    if (candidate.member == member) candidate.up = candidate.live = candidate.read_only = false;
 }
 
 void Plan::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now) {
@@ -36,15 +36,17 @@ void Plan::hear_clock(MemberNumber member, const msg::NodeTime& told, Instant no
     if (candidate.member == member && told.run != 0) candidate.clock.hear(told, now);
 }
 
-std::vector<MemberNumber> Plan::leave_out_full() {
-  std::vector<MemberNumber> full;
+void Plan::mark_full(MemberNumber member) {
+  for (Candidate& candidate : candidates)
+    if (candidate.member == member) candidate.full = true;
+}
+
+void Plan::leave_out_full() {
   for (Candidate& candidate : candidates) {
     if (!candidate.full) continue;
+    candidate.read_only |= candidate.live;
     candidate.up = candidate.live = false;
-    const bool is_known = std::find(full.begin(), full.end(), candidate.member) != full.end();
-    if (!is_known) full.push_back(candidate.member);
   }
-  return full;
 }
 
 Plan plan_for(const MapPointer& map, const Keyspace& keyspace, BytesView key,
@@ -80,17 +82,23 @@ bool is_by_dc(Quorum quorum) {
   return quorum == Quorum::local || quorum == Quorum::each;
 }
 
-Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) {
-  const size_t n = plan.list.slots.size();
-  const Quorum quorum = quorum_asked(*plan.keyspace, requested, letter);
+bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict) {
+  return !strict && !keyspace.strict && !is_by_dc(quorum_asked(keyspace, w, 'W'));
+}
+
+Result<QuorumRule> quorum_for(const Keyspace& keyspace, std::span<const Slot> slots,
+                              uint8_t requested, char letter,
+                              const std::function<Candidate(MemberNumber)>& candidate_of) {
+  const size_t n = slots.size();
+  const Quorum quorum = quorum_asked(keyspace, requested, letter);
   if (!is_by_dc(quorum)) {
-    const uint8_t usual = letter == 'R' ? plan.keyspace->r : plan.keyspace->w;
+    const uint8_t usual = letter == 'R' ? keyspace.r : keyspace.w;
     KV_ASSIGN(const uint8_t needed, replicas_needed({requested, usual, n, letter}));
     return QuorumRule(n, needed);
   }
   std::map<uint32_t, QuorumRule::Part> by_dc;
   for (size_t i = 0; i < n; ++i) {
-    const Candidate& reader = plan.candidate(reader_of(plan.list.slots[i]));
+    const Candidate reader = candidate_of(reader_of(slots[i]));
     if (quorum == Quorum::local && !reader.near) continue;
     by_dc[reader.dc].slots |= static_cast<QuorumRule::Slots>(1u << i);
   }
@@ -102,6 +110,11 @@ Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) 
     rule.add(part);
   }
   return rule;
+}
+
+Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) {
+  return quorum_for(*plan.keyspace, plan.list.slots, requested, letter,
+                    [&plan](MemberNumber member) { return plan.candidate(member); });
 }
 
 Instant deadline_of(Duration time_left, Instant now) {

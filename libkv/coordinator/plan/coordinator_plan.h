@@ -2,7 +2,8 @@
 // look from here at this moment. A newer map makes a new one.
 #pragma once
 
-#include <vector>
+#include <functional>
+#include <span>
 
 #include "libkv/base/inline_vector.h"
 #include "libkv/coordinator/plan/quorum.h"
@@ -31,8 +32,10 @@ struct Plan {
   void give_up(MemberNumber member);
   /// Takes the time that the member has told, unless the member is not in the plan.
   void hear_clock(MemberNumber member, const msg::NodeTime& told, Instant now);
-  /// Plans without those that take no values: as if they were down. Returns who they are.
-  std::vector<MemberNumber> leave_out_full();
+  /// The member has refused a value for lack of space.
+  void mark_full(MemberNumber member);
+  /// Plans a put without the members that take no values. Live ones become read-only.
+  void leave_out_full();
 };
 
 /// REQUIRES: the map is there, and `keyspace` is one of it.
@@ -46,8 +49,14 @@ Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceL
 Quorum quorum_asked(const Keyspace& keyspace, uint8_t requested, char letter);
 /// Then only slots count: who stands in for one may be in another data centre.
 bool is_by_dc(Quorum quorum);
-/// What a put (`letter` W) or a get (R) waits for: `requested`, or what its keyspace says. Errors:
-/// invalid (more than there are slots, none in this data centre).
+/// Returns true if hints can count towards the W of a put with these options.
+bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict);
+/// Returns which of a partition's slots a put (`letter` W) or a read (R) waits for: `requested`, or
+/// what its keyspace says. Every kind of request takes its rule from here. `candidate_of` is called
+/// for the slots' readers. Errors: invalid (more than there are slots, none in this data centre).
+Result<QuorumRule> quorum_for(const Keyspace& keyspace, std::span<const Slot> slots,
+                              uint8_t requested, char letter,
+                              const std::function<Candidate(MemberNumber)>& candidate_of);
 Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter);
 
 /// When an operation must have been answered, so that the answer reaches the client in its time:

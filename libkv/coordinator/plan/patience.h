@@ -2,9 +2,10 @@
 // replica's place, so a shorter pause changes no result.
 //
 // A replica is given up when Routing reports that it is not live, or when it has been silent for
-// the patience. One that answers others but not this request, as with a stalled disk, is given up
-// after twice the patience. Neither time exceeds two thirds of the client's first try, so that the
-// fallbacks have the rest. Pauses of this process do not count.
+// the patience. One that answers others but not this request, as with a stalled disk, is never
+// given up: other requests still count it, and would not look at its fallback. The patience is at
+// most two thirds of the client's first try, so that the fallbacks have the rest. Pauses of this
+// process do not count.
 //
 // A value. Pure.
 #pragma once
@@ -47,14 +48,12 @@ class Patience {
     asking->look_at.reset();
     if (!member.live) return true;
     const Duration for_value = patience_for(bytes);
-    const Duration waited = asking->waited(at);
     const Duration silence =
-        at.routing != nullptr ? at.routing->silence_of(member.member, at.now) : waited;
+        at.routing != nullptr ? at.routing->silence_of(member.member, at.now) : asking->waited(at);
     const Duration longest = std::max(longest_, 2 * for_value);
     const Duration silence_max = std::min(setting_ + for_value, longest);
-    const Duration wait_max = std::min(2 * setting_ + for_value, longest);
-    if (silence >= silence_max || waited >= wait_max) return true;
-    Duration left = std::min(silence_max - silence, wait_max - waited);
+    if (silence >= silence_max) return true;
+    Duration left = silence_max - silence;
     if (at.routing != nullptr) left = std::min(left, MemberSilence::kLookInterval);
     asking->look_at = at.now + left;
     return false;

@@ -12,10 +12,11 @@ bool is_live(const Plan& plan, const Slot& slot) {
                      [&](MemberNumber m) { return plan.candidate(m).live; });
 }
 
-// The slot that a minting fallback stands in for: the first that is not live, else the first.
+// The slot that a minting fallback stands in for: the first that is given up, else the first.
 size_t slot_to_stand_in_for(const Plan& plan) {
   for (size_t i = 0; i < plan.list.slots.size(); ++i) {
-    if (!is_live(plan, plan.list.slots[i])) return i;
+    const Slot& slot = plan.list.slots[i];
+    if (!is_live(plan, slot) && !plan.candidate(reader_of(slot)).read_only) return i;
   }
   return 0;
 }
@@ -78,6 +79,7 @@ PutLayout::PutLayout(const Plan& plan, const Terms& terms, const MintSite& site)
   }
   place_hints(Why::down);
   place_hints(Why::data_centre_down);
+  place_hints(Why::read_only);
   place_rest();
 }
 
@@ -96,13 +98,9 @@ void PutLayout::place_direct() {
   }
 }
 
-QuorumRule::Slots PutLayout::counted_so_far() const {
-  unsigned counted = 0;
-  for (size_t i = 0; i < slots_.size(); ++i) {
-    const size_t members = members_of(plan_->list.slots[i]).size();
-    if (slots_[i].hint_at != 0 || slots_[i].direct.size() == members) counted |= 1u << i;
-  }
-  return static_cast<QuorumRule::Slots>(counted);
+PutLayout::Why PutLayout::why_hinted(const Slot& slot) const {
+  if (plan_->candidate(reader_of(slot)).read_only) return Why::read_only;
+  return plan_->candidate(slot.owner).dc_down ? Why::data_centre_down : Why::down;
 }
 
 void PutLayout::place_hints(Why why) {
@@ -111,9 +109,8 @@ void PutLayout::place_hints(Why why) {
     SlotLayout& slot = slots_[i];
     const Slot& planned = plan_->list.slots[i];
     if (slot.hint_at != 0 || slot.direct.size() == members_of(planned).size()) continue;
-    const bool dc_down = plan_->candidate(planned.owner).dc_down;
-    if (dc_down != (why == Why::data_centre_down)) continue;
-    if (dc_down && terms_.rule.is_met(counted_so_far())) continue;
+    if (why_hinted(planned) != why) continue;
+    if (why == Why::data_centre_down && terms_.rule.is_met(reachable())) continue;
     slot.hint_at = take_fallback(i).value_or(0);
   }
 }
@@ -143,10 +140,12 @@ std::vector<MemberNumber> PutLayout::owed() const {
 }
 
 QuorumRule::Slots PutLayout::reachable() const {
-  unsigned reachable = 0;
-  for (size_t i = 0; i < slots_.size(); ++i)
-    reachable |= slots_[i].hint_at != 0 || slots_[i].owed.empty() ? 1u << i : 0;
-  return static_cast<QuorumRule::Slots>(reachable);
+  WriteQuorum best = quorum();
+  for (size_t i = 0; i < slots_.size(); ++i) {
+    for (const MemberNumber member : slots_[i].direct) best.acknowledge(member);
+    if (slots_[i].hint_at != 0) best.acknowledge_hint(i);
+  }
+  return best.counted();
 }
 
 WriteQuorum PutLayout::quorum() const {
@@ -155,7 +154,7 @@ WriteQuorum PutLayout::quorum() const {
     for (const MemberNumber member : members_of(plan_->list.slots[i])) {
       if (slots_[i].direct.contains(member)) continue;
       quorum.rule_out(member);
-      quorum.give_up(member);
+      plan_->candidate(member).read_only ? quorum.mark_read_only(member) : quorum.give_up(member);
     }
   }
   return quorum;

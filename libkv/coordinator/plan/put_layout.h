@@ -8,6 +8,7 @@
 //
 // - A live member gets its copy itself.
 // - A slot that is down is hinted when hints count (sloppy) and a fallback is left, else owed.
+// - A read-only slot is hinted, too, after those that are down. Its hint never counts.
 // - Where a whole data centre is down there are no more hints than W needs.
 // - A member that says that it stops, and that has no hint, gets its copy all the same.
 // Pure.
@@ -56,22 +57,22 @@ class PutLayout {
   const InlineVector<SlotLayout, 3>& slots() const { return slots_; }
   /// The members that will not be reached, to be named in the mint and the merges.
   std::vector<MemberNumber> owed() const;
-  /// The slots that can come to count.
+  /// Returns the slots that would count if every copy and hint were stored.
   QuorumRule::Slots reachable() const;
-  /// Returns the quorum before any answer. Members that get no copy are given up in it.
+  /// Returns the quorum before any answer. Members that get no copy are ruled out in it.
   WriteQuorum quorum() const;
   /// One more fallback, for a slot that turned out late; none with strict quorums.
   std::optional<MemberNumber> take_fallback(size_t slot);
   size_t fallbacks_left() const;
 
  private:
-  enum class Why { down, data_centre_down };
+  enum class Why { down, data_centre_down, read_only };
+  Why why_hinted(const Slot& slot) const;
   bool is_free(const Candidate& candidate) const;
   void use(MemberNumber member);
   void place_direct();
   void place_hints(Why why);
   void place_rest();
-  QuorumRule::Slots counted_so_far() const;
 
   const Plan* plan_ = nullptr;
   Terms terms_;

@@ -41,8 +41,7 @@ size_t fallbacks_counted(size_t needed, size_t open, size_t offered) {
 }
 
 bool WriteQuorum::SlotState::is_lost() const {
-  return std::any_of(parts.begin(), parts.end(),
-                     [](const Part& p) { return p.acknowledged ? p.provisional : p.given_up; });
+  return parts[0].is_lost() || parts[1].is_lost();
 }
 
 bool WriteQuorum::SlotState::is_stored() const {
@@ -96,6 +95,7 @@ WriteQuorum::WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bo
     SlotState state;
     state.parts[0].member = slot.owner;
     state.parts[1].member = slot.successor;
+    state.reader_index = reader_of(slot) == slot.owner ? 0 : 1;
     slots_.push_back(state);
   }
 }
@@ -132,6 +132,16 @@ void WriteQuorum::give_up(MemberNumber member) {
   change(member, [](Part& part) { part.given_up = true; });
 }
 
+void WriteQuorum::mark_read_only(MemberNumber member) {
+  for (SlotState& slot : slots_) {
+    for (Part& part : slot.parts) {
+      if (part.member != member) continue;
+      const bool is_read = &part == &slot.reader() && !KV_PLANTED(count_hints_for_full_disks);
+      (is_read ? part.read_only : part.given_up) = true;
+    }
+  }
+}
+
 size_t WriteQuorum::slots() const {
   return static_cast<size_t>(std::count_if(slots_.begin(), slots_.end(),
                                            [](const SlotState& slot) { return slot.whole(); }));
@@ -156,10 +166,18 @@ QuorumRule::Slots WriteQuorum::counted() const {
            (slot.is_lost() || KV_PLANTED(count_fallbacks_at_once));
   });
   if (offered == 0) return static_cast<QuorumRule::Slots>(counted);
-  const unsigned open = slots_where([](const SlotState& slot) { return !slot.is_lost(); });
+  const unsigned open = slots_where(
+      [](const SlotState& slot) { return !slot.is_lost() && !slot.reader().refuses(); });
+  const unsigned read = slots_where([](const SlotState& slot) { return !slot.reader().is_lost(); });
+  const unsigned at_reader =
+      slots_where([](const SlotState& slot) { return slot.reader().is_whole(); });
   const auto count = [](unsigned slots) { return static_cast<size_t>(std::popcount(slots)); };
   for (const QuorumRule::Part& part : rule_.parts()) {
+    const bool is_safe =
+        count(read & part.slots) < part.needed || count(at_reader & part.slots) >= part.needed;
+    const unsigned replaceable = is_safe ? ~read : 0;
     unsigned left = offered & part.slots;
+    if (!KV_PLANTED(count_fallbacks_at_once)) left &= at_reader | replaceable;
     for (size_t n = fallbacks_counted(part.needed, count(open & part.slots), count(left)); n > 0;
          --n) {
       counted |= 1u << std::countr_zero(left);
@@ -174,9 +192,21 @@ size_t WriteQuorum::acknowledged() const {
 }
 
 bool WriteQuorum::may_be_met(size_t hints_possible) const {
-  const auto open =
-      slots_where([this](const SlotState& slot) { return has_copy(slot) || !slot.ruled_out(); });
-  return rule_.is_met(open, hints_count_ ? hints_possible : 0);
+  const auto trusted = slots_where(
+      [](const SlotState& slot) { return slot.reader().is_whole() || slot.reader().refuses(); });
+  const auto may_store = slots_where(
+      [](const SlotState& slot) { return !slot.reader().is_lost() && !slot.reader().refuses(); });
+  const bool may_replace = !rule_.is_met(trusted) || rule_.is_met(may_store);
+  const auto takes_hint = [may_replace](const SlotState& slot) {
+    return !slot.reader().refuses() && (may_replace || !slot.reader().is_lost());
+  };
+  const auto open = slots_where([&](const SlotState& slot) {
+    return slot.whole() || (!slot.is_stored() && !slot.ruled_out()) ||
+           (has_copy(slot) && takes_hint(slot));
+  });
+  const auto unhinted = static_cast<QuorumRule::Slots>(slots_where(takes_hint) & ~open);
+  const auto more = std::min(hints_possible, static_cast<size_t>(std::popcount(unhinted)));
+  return rule_.is_met(open, hints_count_ ? more : 0);
 }
 
 bool WriteQuorum::met() const {

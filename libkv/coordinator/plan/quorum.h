@@ -10,6 +10,9 @@
 //   provisional copy of a replica that refills. They only make up the number that the remaining
 //   slots cannot reach. A slot and its hint are counted once, and a fallback holds a hint for one
 //   slot.
+// - A slot whose reader answers gets is never replaced by a hint, even if it takes no writes. While
+//   W such slots are left, a get asks no fallback, so W of them must store the put. A moving slot
+//   whose reader has stored it may count with a hint for its other member.
 // - For reads a moving slot is its reader: the owner before read-new, then the successor.
 // R and W are numbers of slots, 1…N. Pure.
 #pragma once
@@ -103,10 +106,13 @@ class WriteQuorum {
   void admit(MemberNumber member);
   /// A hint may count in the member's place, unless the member acknowledges.
   void give_up(MemberNumber member);
+  /// The member refuses the write, but gets still trust it.
+  void mark_read_only(MemberNumber member);
 
   size_t slots() const;  ///< Acknowledged by the slot itself.
   size_t hints() const;  ///< Counted by a hint or a provisional copy.
   size_t acknowledged() const;
+  QuorumRule::Slots counted() const;
   /// Whether it can still be met, if `hints_possible` more hints can be had.
   bool may_be_met(size_t hints_possible) const;
   bool met() const;
@@ -120,11 +126,18 @@ class WriteQuorum {
     bool provisional = false;
     bool ruled_out = false;
     bool given_up = false;
+    bool read_only = false;
+
+    bool is_whole() const { return acknowledged && !provisional; }
+    bool is_lost() const { return acknowledged ? provisional : given_up; }
+    bool refuses() const { return read_only && !acknowledged && !given_up; }
   };
   struct SlotState {
     std::array<Part, 2> parts;  ///< Without a successor the second is nobody's.
+    uint8_t reader_index = 0;
     bool hinted = false;
 
+    const Part& reader() const { return parts[reader_index]; }
     bool is_stored() const;  ///< At all its members, perhaps provisionally.
     bool whole() const;
     bool is_lost() const;  ///< It was given up, or its copy is provisional.
@@ -135,7 +148,6 @@ class WriteQuorum {
   }
   template <typename Change>
   void change(MemberNumber member, Change&& change);
-  QuorumRule::Slots counted() const;
   template <typename Judge>
   QuorumRule::Slots slots_where(Judge&& judge) const;
   InlineVector<SlotState, 3> slots_;

@@ -87,6 +87,7 @@ struct Candidate {
   bool slow = false;          ///< It has reached its rate limit for reads (slow_members.h).
   bool near = false;          ///< In the coordinator's data centre.
   bool full = false;          ///< By the view, its disk has room for deletes only.
+  bool read_only = false;     ///< It is full, and live for gets, but not for this put.
   bool cold = false;          ///< It has come back, and answered little since: its memory fills.
   bool dc_down = false;       ///< It is not up, nor by the view any kv-node of its data centre.
   uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host

@@ -60,8 +60,7 @@ void PutMachine::start(const Moment& at, CoordinatorActions* actions) {
 
 void PutMachine::begin_plan(const Step& step) {
   layout_.reset();
-  full_.clear();
-  if (!request_.tombstone && !KV_PLANTED(put_on_full_disks)) full_ = plan_.leave_out_full();
+  if (!request_.tombstone && !KV_PLANTED(put_on_full_disks)) plan_.leave_out_full();
   strict_ = request_.strict || plan_.keyspace->strict;
   hints_count_ = counts_hints(*plan_.keyspace, request_.w, request_.strict);
   sites_ = mint_sites(plan_, hints_count_);
@@ -91,10 +90,9 @@ void PutMachine::go_on(const Step& step) {
   const QuorumRule::Slots reachable = sites_.empty() ? 0 : layout_for(sites_[0]).reachable();
   if (!rule_.is_met(reachable) && !replied_) {
     if (sound_out(step)) return;
-    std::string why = to_string(QuorumFacts{rule_.reached(reachable), rule_.needed(),
-                                            "can be reached", 'W', plan_.epoch()});
-    for (const MemberNumber member : full_) why += "; " + told_by(member, Answer::no_space);
-    fail(Answer::unavailable, why, step);
+    const QuorumFacts facts{rule_.reached(reachable), rule_.needed(), "can be reached", 'W',
+                            plan_.epoch()};
+    fail(Answer::unavailable, to_string(facts) + full_disks(), step);
   }
   const auto stands = standing();
   const auto state = stands ? attempts_[*stands].state : AttemptState::refused;
@@ -246,6 +244,11 @@ void PutMachine::refused(MintAttempt& attempt, Answer answer, Epoch epoch, const
     refused_by_.insert(attempt.site.member);
     if (answer == Answer::corrupt) corrupt_at_.insert(attempt.site.member);
     if (answer == Answer::refilling) refilling_at_.insert(attempt.site.member);
+    if (answer == Answer::no_space && !request_.tombstone && !spread_) {
+      plan_.mark_full(attempt.site.member);
+      plan_.leave_out_full();
+      layout_.reset();
+    }
   }
   if (answer == Answer::invalid && request_.value.size() > limits::value_bytes_max_default)
     last_refusal_ += "; is its value_bytes_max less than the value's " +
@@ -465,7 +468,8 @@ void PutMachine::on_not_sent(msg::RequestId id, const Moment& at, CoordinatorAct
 /// Members that have fallen silent since the plan was made are not chosen for further copies.
 void PutMachine::give_up_silent(const Moment& at) {
   for (const Candidate& candidate : plan_.candidates) {
-    if (!candidate.live || !patience_.is_silent(candidate.member, at)) continue;
+    if (!(candidate.live || candidate.read_only) || !patience_.is_silent(candidate.member, at))
+      continue;
     plan_.give_up(candidate.member);
     layout_.reset();
   }
@@ -623,9 +627,20 @@ std::string PutMachine::facts() const {
     facts += "; what it was to replace could not be covered in time";
   }
   if (spread_) facts += spread_->refusals();
+  facts += full_disks();
   const bool told = facts.find(last_refusal_) != std::string::npos;  // Of an empty one, too.
   if (!told) facts += "; " + last_refusal_;
   return facts;
+}
+
+/// Names the members that the plan leaves out because they are full.
+std::string PutMachine::full_disks() const {
+  std::set<MemberNumber> members;
+  for (const Candidate& candidate : plan_.candidates)
+    if (candidate.full && !request_.tombstone) members.insert(candidate.member);
+  std::string text;
+  for (const MemberNumber member : members) text += "; " + told_by(member, Answer::no_space);
+  return text;
 }
 
 void PutMachine::fail_short(const Step& step) {

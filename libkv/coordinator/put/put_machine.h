@@ -163,6 +163,7 @@ class PutMachine {
   void fail_short(const Step& step);
   void reply(Answer answer, std::string detail, const Step& step);
   std::string facts() const;
+  std::string full_disks() const;
   bool may_be_stored() const;
   Instant next_wake() const;
 
@@ -193,7 +194,6 @@ class PutMachine {
   std::set<MemberNumber> corrupt_at_;    ///< Of those.
   std::set<MemberNumber> refilling_at_;  ///< Of those.
 
-  std::vector<MemberNumber> full_;  ///< Left out of the plan, as their disks are full.
   Sounding sounding_;
   std::unique_ptr<PutSearch> search_;  ///< Null: none runs.
   unsigned searches_ = 0;

@@ -4,10 +4,6 @@
 
 namespace kv {
 
-bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict) {
-  return !strict && !keyspace.strict && !is_by_dc(quorum_asked(keyspace, w, 'W'));
-}
-
 bool is_large(const msg::ClientPut& put) {
   return patience_for(put.value.size()) > Duration::zero();
 }
@@ -36,6 +32,7 @@ void describe_mint(const msg::ClientPut& request, const Plan& plan, const MintSi
   mint->put = request.put;
   mint->tombstone = request.tombstone;
   mint->value = request.value;
+  mint->restores = request.restores;
   if (!request.tombstone) {
     mint->ttl = request.ttl != Duration::zero() ? request.ttl : plan.keyspace->ttl;
     mint->expires_at = request.expires_at;

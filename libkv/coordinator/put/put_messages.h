@@ -10,9 +10,6 @@
 
 namespace kv {
 
-/// True if hints count towards the put's W.
-bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict);
-
 /// True for a delete without a context. It removes every value that the replicas name.
 inline bool is_plain_delete(const msg::ClientPut& request) {
   return request.tombstone && request.mode == PutMode::over_what_is_there &&

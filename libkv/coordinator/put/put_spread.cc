@@ -108,6 +108,8 @@ bool PutSpread::on_merged(const msg::Merged& merged, const Step& step) {
   Copy* copy = copy_of(merged.id);
   if (copy == nullptr) return false;
   step.note_answered(copy->member, copy->sent, merged.answer == Answer::ok);
+  if (merged.stops) step.note_stops(copy->member);
+  copy->stops = merged.stops;
   if (merged.answer != Answer::ok) {
     if (!copy->durable) refuse(*copy, merged.answer, merged.epoch, step);
     return true;
@@ -130,6 +132,15 @@ bool PutSpread::on_not_sent(msg::RequestId id, const Step& step) {
   return true;
 }
 
+/// Gives the member up if a get would not count its answer either.
+void PutSpread::note_refusal(const Copy& copy, Answer answer) {
+  const bool fails_gets = answer == Answer::unavailable || answer == Answer::no_map ||
+                          answer == Answer::not_found || answer == Answer::not_replica ||
+                          answer == Answer::stale_epoch || answer == Answer::refilling ||
+                          answer == Answer::corrupt;
+  fails_gets || copy.stops ? quorum_.give_up(copy.member) : quorum_.mark_read_only(copy.member);
+}
+
 void PutSpread::refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step) {
   const bool newer_map = epoch > terms_.plan->epoch() &&
                          (answer == Answer::stale_epoch || answer == Answer::not_replica);
@@ -140,7 +151,7 @@ void PutSpread::refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step)
   copy.not_up = false;
   copy.end_wait();
   // After these two refusals the put is sent anew, and the replica will take it.
-  if (!copy.hint && !newer_map && answer != Answer::stale_round) quorum_.give_up(copy.member);
+  if (!copy.hint && !newer_map && answer != Answer::stale_round) note_refusal(copy, answer);
   const auto index = static_cast<size_t>(&copy - copies_.data());
   if (hint_elsewhere(index, step)) {
     if (!copies_[index].hint) quorum_.rule_out(copies_[index].member);

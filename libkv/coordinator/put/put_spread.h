@@ -4,8 +4,8 @@
 //              │ late ────────▶ hint elsewhere, and sent again ──▶ (its answer still counts)
 //              └ refused ─────▶ hint elsewhere, or sent again after a pause ──▶ closed
 //
-// A hint is stored as soon as its slot is late, but can count only when the slot has refused or was
-// given up (patience.h, quorum.h).
+// A hint is stored as soon as its slot is late, but can count only when the slot serves no gets
+// either: it was given up (patience.h, quorum.h), or its refusal shows that.
 //
 // Members that are not up get no copy, but when one is late or refused that has no fallback left:
 // then once, and with a short patience.
@@ -85,6 +85,7 @@ class PutSpread {
     bool durable = false;
     bool closed = false;  ///< Nothing more is sent to it; a late answer counts all the same.
     bool refused = false;
+    bool stops = false;  ///< Its member has said that it stops.
     Answer last_refusal = Answer::ok;
     bool is_lost = false;  ///< Its member answers nobody, so W must be reached without it.
     bool not_up = false;   ///< Sent by try_not_up(), and nothing heard.
@@ -99,6 +100,7 @@ class PutSpread {
   Duration patience_with(MemberNumber member, const Step& step) const;
   Copy* copy_of(msg::RequestId id);
   void became_durable(Copy& copy, bool is_provisional, const Step& step);
+  void note_refusal(const Copy& copy, Answer answer);
   void refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step);
   void late(size_t index, const Step& step);
   bool hint_elsewhere(size_t index, const Step& step);

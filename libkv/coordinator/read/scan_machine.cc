@@ -35,20 +35,53 @@ void ScanMachine::start(const Moment& at, CoordinatorActions* actions) {
 }
 
 void ScanMachine::begin_plan(const Step& step) {
-  asked_ = quorum_asked(*plan_.keyspace, request_.r, 'R');
+  const bool needs_one = request_.coverage == msg::Coverage::complete && request_.r == 0 &&
+                         plan_.keyspace->kind == KeyspaceKind::ap;
+  const uint8_t r = needs_one ? 1 : request_.r;
+  asked_ = quorum_asked(*plan_.keyspace, r, 'R');
   if (is_by_dc(asked_)) hints_count_ = false;
-  const uint8_t number = is_by_dc(asked_) ? 1 : request_.r;
-  const auto needed = replicas_needed({number, plan_.keyspace->r, plan_.placement->n, 'R'});
-  if (!needed) return fail(Answer::invalid, needed.error().what, step);
-  needed_ = *needed;
+  auto rules = rules_of_rows(plan_, r);
+  if (!rules) return fail(Answer::invalid, rules.error().what, step);
+  rules_ = std::move(*rules);
+  needed_ = rules_.empty() ? 1 : rules_.front().needed();
   opened_epoch_ = plan_.map->epoch;
-  streams_.clear();
   gone_.clear();
   corrupt_.clear();
   set_aside_.clear();
-  with_spares_ = request_.everywhere;
+  with_spares_ = request_.everywhere || checks_coverage();
+  with_absent_ = false;
   value_source_ = choose_value_source();
+  open_streams(step);
+}
+
+/// Replaces all streams by new ones, which begin at the frontier.
+void ScanMachine::open_streams(const Step& step) {
+  streams_.clear();
+  hints_.reset();
+  if (!checks_coverage() || plan_.keyspace->kind == KeyspaceKind::cp)
+    hints_.emplace(request_.reverse);
   ask_members(step);
+}
+
+std::set<MemberNumber> ScanMachine::wanted_members() const {
+  std::set<MemberNumber> wanted = members_to_ask(plan_, quorum());
+  if (!reads_hints() && !with_absent_) return wanted;
+  for (const auto& [member, candidate] : plan_.candidates)
+    if ((candidate.live || with_absent_) && !gone_.contains(member)) wanted.insert(member);
+  return wanted;
+}
+
+/// Keeps the pages of hints, and asks the replicas. REQUIRES: no page is awaited.
+void ScanMachine::take_hints(const Step& step) {
+  hints_.emplace(request_.reverse);
+  for (auto& [member, stream] : std::exchange(streams_, {})) {
+    hints_->add(member, std::move(stream.page), stream.exhausted, std::move(stream.refilling));
+  }
+  ask_members(step);
+}
+
+bool ScanMachine::wants_outlines(MemberNumber member) const {
+  return request_.outlined || (value_source_ != 0 && member != value_source_ && !reads_hints());
 }
 
 /// Returns the nearest of the replicas that are asked, or 0 if all of them must send values.
@@ -71,7 +104,7 @@ void ScanMachine::ask_members(const Step& step) {
   const std::string start = frontier_          ? start_after(*frontier_)
                             : request_.reverse ? request_.to
                                                : request_.from;
-  for (MemberNumber member : members_to_ask(plan_, quorum())) {
+  for (MemberNumber member : wanted_members()) {
     const auto [found, is_new] = streams_.try_emplace(member);
     if (!is_new) continue;
     found->second.cursor = start;
@@ -108,8 +141,8 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   // A member that is given up has only the time of a get, so it is asked for one record at first.
   const Candidate& candidate = plan_.candidates.at(member);
   page.records_max = candidate.up ? records_per_page(stream) : 1;
-  page.outlined =
-      request_.keys_only || request_.outlined || (value_source_ != 0 && member != value_source_);
+  page.outlined = request_.keys_only || wants_outlines(member);
+  page.hints_only = reads_hints();
   if (stream.record_bytes == 0) page.record_bytes_max = thresholds.large_record_bytes;
   stream.waiting = true;
   // A page is much more work than a get.
@@ -236,10 +269,10 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
   std::erase_if(stream.page, [&](const msg::KeyRecord& record) {
     const PartitionId partition =
         partition_of(*plan_.keyspace, record.key.view(), plan_.map->partition_bits);
-    return !speaks_for(plan_, member, partition, hints_count_);
+    return !reads_hints() && !speaks_for(plan_, member, partition, hints_count_);
   });
   // A kv-node of the first release sends values all the same.
-  if ((request_.outlined || (value_source_ != 0 && member != value_source_)) && !done.outlined)
+  if (wants_outlines(member) && !done.outlined)
     for (msg::KeyRecord& record : stream.page) outline_values(&record.record);
   return true;
 }
@@ -316,7 +349,10 @@ bool ScanMachine::can_do_without(MemberNumber member, const std::set<MemberNumbe
   }
   ScanQuorum wanted = quorum();
   wanted.hints_count = hints_count_ && is_given_up;
-  return partitions_lacking(plan_, wanted, others) == 0;
+  if (partitions_lacking(plan_, wanted, others) > 0) return false;
+  const bool minds_gaps =
+      is_given_up ? request_.coverage == msg::Coverage::complete : checks_coverage();
+  return !minds_gaps || gaps_of(plan_, others, others).partitions == 0;
 }
 
 /// Asks the members that were set aside again, if the whole slots that answer are too few without
@@ -330,7 +366,7 @@ bool ScanMachine::recall_late(const Step& step) {
   if (partitions_lacking(plan_, slots_only, answering) == 0) return false;
   for (const MemberNumber member : std::exchange(set_aside_, {})) gone_.erase(member);
   has_recalled_ = with_spares_ = true;
-  ask_members(step);
+  checks_coverage() ? open_streams(step) : ask_members(step);
   return true;
 }
 
@@ -373,14 +409,24 @@ void ScanMachine::settle(const Step& step) {
 void ScanMachine::advance(const Step& step) {
   while (!finished_) {
     if (page_is_full()) return finish_page(has_more(), step);
-    if (fetch_more(step) || !is_covered(step)) return;
+    if (fetch_more(step)) return;
+    if (reads_hints()) {
+      take_hints(step);
+      continue;
+    }
+    if (!is_covered(step)) return;
     const auto key = next_key();
+    if (const auto& end = hints_->end(); end && (!key || comes_before(end->view(), key->view()))) {
+      frontier_ = std::string(end->view());
+      return finish_page(true, step);
+    }
     if (!key) return finish_page(false, step);
     take_key(*key, step);
   }
 }
 
 bool ScanMachine::has_more() const {
+  if (reads_hints() || hints_->end() || hints_->next_key()) return true;
   return std::any_of(streams_.begin(), streams_.end(), [](const auto& entry) {
     return entry.second.head() != nullptr || !entry.second.exhausted;
   });
@@ -397,17 +443,52 @@ bool ScanMachine::fetch_more(const Step& step) {
   return awaited;
 }
 
+/// Returns true if the streams suffice for the next key. Otherwise more are asked, or the page
+/// ends.
 bool ScanMachine::is_covered(const Step& step) {
+  return has_quorums(step) && (gaps_.partitions == 0 || accepts_gaps(step));
+}
+
+/// Asks the members that were left out, once. After that, notes the gaps or ends the page.
+bool ScanMachine::accepts_gaps(const Step& step) {
+  const auto was_left_out = [this](MemberNumber member) {
+    return set_aside_.contains(member) ||
+           (!with_absent_ && !gone_.contains(member) && !plan_.candidates.at(member).live);
+  };
+  if (std::ranges::any_of(gaps_.members, was_left_out)) {
+    for (const MemberNumber member : std::exchange(set_aside_, {})) gone_.erase(member);
+    has_recalled_ = with_absent_ = true;
+    open_streams(step);
+    return false;
+  }
+  if (request_.coverage == msg::Coverage::complete) {
+    frontier_ ? finish_page(true, step) : fail(Answer::unavailable, gaps_text(), step);
+    return false;
+  }
+  if (gap_.empty()) gap_ = gaps_text();
+  return true;
+}
+
+std::string ScanMachine::gaps_text() const {
+  std::string members;
+  for (const MemberNumber member : gaps_.members)
+    members += (members.empty() ? "" : ", ") + std::to_string(member);
+  return (gaps_.members.size() == 1 ? "member " : "members ") + members +
+         " could not be read in full, and may have acknowledged writes that no other member has";
+}
+
+bool ScanMachine::has_quorums(const Step& step) {
   if (!coverage_known_) {
-    if (recall_late(step)) return !fetch_more(step) && is_covered(step);
+    if (recall_late(step)) return !fetch_more(step) && has_quorums(step);
     Answering answering;
     for (const auto& [member, stream] : streams_) answering[member] = &stream.refilling;
     lacking_ = partitions_lacking(plan_, quorum(), answering);
+    if (checks_coverage()) gaps_ = gaps_of(plan_, answering, hints_->members());
     coverage_known_ = true;
   }
   if (lacking_ == 0 || KV_PLANTED(scan_without_quorum)) return true;
   if (ask_spares(step)) return false;
-  if (lose_damaged(step)) return !fetch_more(step) && is_covered(step);
+  if (lose_damaged(step)) return !fetch_more(step) && has_quorums(step);
   if (is_covered_in_doubt()) return true;
   end_short(step);
   return false;
@@ -450,7 +531,7 @@ bool ScanMachine::ask_spares(const Step& step) {
 }
 
 std::optional<SharedBytes> ScanMachine::next_key() const {
-  std::optional<SharedBytes> next;
+  std::optional<SharedBytes> next = hints_->next_key();
   for (const auto& [member, stream] : streams_) {
     const msg::KeyRecord* head = stream.head();
     if (head == nullptr) continue;
@@ -465,6 +546,7 @@ bool ScanMachine::may_be_purged(const SharedBytes& key) const {
   if (newest_epoch_ <= opened_epoch_) return false;
   const PartitionId partition =
       partition_of(*plan_.keyspace, key.view(), plan_.map->partition_bits);
+  if (hints_->next_key() == key) return true;
   const Record* previous = nullptr;
   for (const auto& [member, stream] : streams_) {
     const msg::KeyRecord* head = stream.head();
@@ -483,8 +565,7 @@ bool ScanMachine::may_be_purged(const SharedBytes& key) const {
 /// Opens the streams again at the frontier.
 void ScanMachine::read_again(const Step& step) {
   opened_epoch_ = newest_epoch_;
-  streams_.clear();
-  ask_members(step);
+  open_streams(step);
 }
 
 /// Takes the key's records out of the streams. Returns nothing if the result has a value of which
@@ -500,6 +581,10 @@ std::optional<Record> ScanMachine::merge_heads(const SharedBytes& key) {
     } else if (!(told == merged)) {
       merged = merged.is_empty() ? std::move(told) : merge(merged, told);
     }
+  }
+  if (const Record hint = hints_->take(key); !hint.is_empty()) {
+    Record& whole = value_source_ == 0 ? merged : with_values;
+    whole = whole.is_empty() ? hint : merge(whole, hint);
   }
   if (value_source_ == 0) return merged;
   Record outlined = with_values;
@@ -564,6 +649,9 @@ void ScanMachine::finish_page(bool more, const Step& step) {
   done.partitions = static_cast<uint32_t>(plan_.map->partitions());
   done.span =
       partitions_of_range(*plan_.keyspace, request_.from, request_.to, plan_.map->partition_bits);
+  if (checks_coverage())
+    done.coverage = gap_.empty() ? msg::Coverage::complete : msg::Coverage::incomplete;
+  done.detail = gap_;
   if (done.more) done.next = start_after(*frontier_);
   finished_ = true;
   step.out.reply = std::move(done);
@@ -601,6 +689,9 @@ std::string ScanMachine::facts() const {
     if (!stream.waiting) answering[member] = &stream.refilling;
   }
   const size_t lacking = partitions_lacking(plan_, quorum(), answering);
+  for (const auto& [member, stream] : streams_)
+    if (lacking == 0 && stream.waiting)
+      return "member " + std::to_string(member) + " did not answer in time";
   const std::string r = is_by_dc(asked_) ? to_string(asked_) : std::to_string(needed_);
   std::string facts = std::to_string(lacking) + " of " + std::to_string(plan_.span.size()) +
                       (plan_.span.size() < plan_.map->partitions() ? " requested" : "") +
@@ -629,7 +720,7 @@ bool ScanMachine::page_is_full() const {
 // Each stream may ask for one more page, as often as that is sent; only many members with pages of
 // few large records that are not shown come near it.
 bool ScanMachine::ids_run_short() const {
-  return frontier_ && ids_.left() < 2 * plan_.candidates.size() * settings_.sends_max;
+  return frontier_ && ids_.left() < 4 * plan_.candidates.size() * settings_.sends_max;
 }
 
 }  // namespace kv

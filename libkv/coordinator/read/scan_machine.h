@@ -24,6 +24,9 @@
 //   that they have, the rest of the page is read with values from all.
 // - A record with an intent stays in the page as it is. Such a page must go through a PageSettler
 //   (coordinator/cp/page_settler.h) before a client sees it.
+// - With ClientScan::coverage, all members of the rows are first asked for their hints
+//   (scanned_hints.h), and then all replicas for their records. The page is complete if the members
+//   that did not answer cannot form a write quorum.
 // - A strict scan sees every put that strict quorums acknowledged before it began (R + W > N). It
 //   repairs nothing, so two scans may differ on a put that was not acknowledged.
 //
@@ -44,6 +47,7 @@
 #include "libkv/coordinator/plan/next_plan.h"
 #include "libkv/coordinator/plan/patience.h"
 #include "libkv/coordinator/read/scan_plan.h"
+#include "libkv/coordinator/read/scanned_hints.h"
 
 namespace kv {
 
@@ -93,7 +97,13 @@ class ScanMachine {
   };
 
   void begin_plan(const Step& step);
+  bool checks_coverage() const { return request_.coverage != msg::Coverage::unchecked; }
+  bool reads_hints() const { return !hints_; }
+  bool wants_outlines(MemberNumber member) const;
+  std::set<MemberNumber> wanted_members() const;
+  void open_streams(const Step& step);
   void ask_members(const Step& step);
+  void take_hints(const Step& step);
   void send_page(MemberNumber member, Stream& stream, const Step& step);
   uint32_t records_per_page(const Stream& stream) const;
   Stream* stream_of(msg::RequestId id, MemberNumber* member);
@@ -108,12 +118,15 @@ class ScanMachine {
                       bool is_given_up) const;
   bool recall_late(const Step& step);
   void lose(MemberNumber member, const Step& step);
-  ScanQuorum quorum() const { return {needed_, asked_, hints_count_, with_spares_, gone_}; }
+  ScanQuorum quorum() const { return {rules_, hints_count_, with_spares_, gone_}; }
 
   void settle(const Step& step);
   void advance(const Step& step);
   bool fetch_more(const Step& step);
   bool is_covered(const Step& step);
+  bool has_quorums(const Step& step);
+  bool accepts_gaps(const Step& step);
+  std::string gaps_text() const;
   bool ask_spares(const Step& step);
   bool lose_damaged(const Step& step);
   bool is_covered_in_doubt();
@@ -140,7 +153,8 @@ class ScanMachine {
   ScanPlan plan_;
   RequestIds ids_;
 
-  size_t needed_ = 1;
+  std::vector<QuorumRule> rules_;  ///< Of the plan's rows.
+  size_t needed_ = 1;              ///< By the first of them.
   Quorum asked_ = Quorum::keyspace;
   bool hints_count_ = false;
   bool with_spares_ = false;  ///< Wished for, or some that were asked had lost something.
@@ -148,7 +162,9 @@ class ScanMachine {
   Instant deadline_{};
 
   std::map<MemberNumber, Stream> streams_;
-  MemberNumber value_source_ = 0;  ///< If set, the other members send outlines.
+  std::optional<ScannedHints> hints_;  ///< Empty while the streams are those of the hints.
+  bool with_absent_ = false;           ///< Members that are not live are asked, too.
+  MemberNumber value_source_ = 0;      ///< If set, the other members send outlines.
   std::set<MemberNumber> gone_;
   std::set<MemberNumber> corrupt_;    ///< Of those.
   std::set<MemberNumber> set_aside_;  ///< Of those: they were late, and are not given up.
@@ -156,6 +172,8 @@ class ScanMachine {
   Patience patience_;
   bool coverage_known_ = false;
   size_t lacking_ = 0;
+  ScanGaps gaps_;        ///< With the members that answer now.
+  std::string gap_;      ///< Why a part of the page is incomplete, if it is.
   size_t doubtful_ = 0;  ///< Partitions that were read without a whole copy.
 
   Epoch newest_epoch_ = 0;  ///< Of all answers.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <span>
 
 #include "libkv/base/assert.h"
@@ -29,19 +30,14 @@ struct RowPart {
 InlineVector<RowPart, 2> parts_of(const ScanPlan& plan, const ScanQuorum& quorum,
                                   const PartitionRow& row) {
   InlineVector<RowPart, 2> parts;
-  parts.push_back({});
-  for (const Slot& slot : row.slots) {
-    const MemberNumber reader = reader_of(slot);
-    if (quorum.asked == Quorum::local && !plan.candidates.at(reader).near) continue;
-    const auto takes_it = [&](const RowPart& part) {
-      return quorum.asked != Quorum::each || part.slots == 0 ||
-             plan.candidates.at(part.readers()[0]).dc == plan.candidates.at(reader).dc;
-    };
-    if (std::none_of(parts.begin(), parts.end(), takes_it)) parts.push_back({});
-    std::find_if(parts.begin(), parts.end(), takes_it)->add(reader);
+  const auto index = static_cast<size_t>(&row - plan.rows().data());
+  for (const QuorumRule::Part& ruled : quorum.rules[index].parts()) {
+    RowPart part;
+    part.needed = ruled.needed;
+    for (size_t i = 0; i < row.slots.size(); ++i)
+      if (ruled.has(i)) part.add(reader_of(row.slots[i]));
+    parts.push_back(part);
   }
-  for (RowPart& part : parts)
-    part.needed = is_by_dc(quorum.asked) ? part.slots / 2 + 1 : quorum.needed;
   return parts;
 }
 
@@ -133,6 +129,36 @@ bool is_lacking(const ScanPlan& plan, const ScanQuorum& quorum, const Answering&
   return (whole == 0 && !KV_PLANTED(absent_by_fallbacks)) || slots + standing_in < part.needed;
 }
 
+/// Returns the members of a row that may hold hints, but are not readers.
+std::vector<MemberNumber> other_holders(const ClusterMap& map, const PartitionRow& row) {
+  std::vector<MemberNumber> members = row.fallbacks;
+  members.insert(members.end(), row.leaving.begin(), row.leaving.end());
+  for (const Slot& slot : row.slots)
+    for (const MemberNumber member : members_of(slot)) members.push_back(member);
+  std::erase_if(members, [&](MemberNumber member) {
+    return map.is_dead(member) || std::ranges::count(row.slots, member, reader_of) > 0;
+  });
+  return members;
+}
+
+/// Returns true if these slots, and so many holders of hints, can acknowledge a put of any client.
+bool can_acknowledge(const ScanPlan& plan, const PartitionRow& row, QuorumRule::Slots slots,
+                     size_t holders) {
+  const Keyspace& keyspace = *plan.keyspace;
+  const bool is_local = quorum_asked(keyspace, 0, 'W') == Quorum::local;
+  const Quorum asked = keyspace.kind == KeyspaceKind::cp ? Quorum::majority
+                       : is_local                        ? Quorum::each
+                                                         : Quorum::keyspace;
+  const Result<QuorumRule> rule =
+      quorum_for(keyspace, row.slots, static_cast<uint8_t>(asked), 'W',
+                 [&plan](MemberNumber member) { return plan.candidates.at(member); });
+  if (!rule) return true;
+  if (!is_local) return rule->is_met(slots, holders);
+  return std::ranges::any_of(rule->parts(), [slots](const QuorumRule::Part& centre) {
+    return std::popcount<QuorumRule::Slots>(centre.slots & slots) >= centre.needed;
+  });
+}
+
 }  // namespace
 
 ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
@@ -155,7 +181,23 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
   plan.readers = plan.candidates.size();
   for (const PartitionRow& row : plan.rows())
     for (MemberNumber fallback : row.fallbacks) add(fallback);
+  if (request.coverage == msg::Coverage::unchecked) return plan;
+  for (const PartitionRow& row : plan.rows())
+    for (const MemberNumber member : other_holders(*map, row)) add(member);
   return plan;
+}
+
+Result<std::vector<QuorumRule>> rules_of_rows(const ScanPlan& plan, uint8_t r) {
+  std::vector<QuorumRule> rules;
+  rules.reserve(plan.rows().size());
+  for (const PartitionRow& row : plan.rows()) {
+    const Result<QuorumRule> rule =
+        quorum_for(*plan.keyspace, row.slots, r, 'R',
+                   [&plan](MemberNumber member) { return plan.candidates.at(member); });
+    if (!rule) return fail(rule.error());
+    rules.push_back(*rule);
+  }
+  return rules;
 }
 
 std::set<MemberNumber> members_to_ask(const ScanPlan& plan, const ScanQuorum& quorum) {
@@ -183,7 +225,6 @@ size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
 
 std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                                   const Answering& answering) {
-  KV_ASSERT(quorum.asked == Quorum::each);
   std::set<std::string> dcs;
   for (PartitionId partition = plan.span.first; partition < plan.span.end; ++partition) {
     for (const RowPart& part : parts_of(plan, quorum, plan.placement->table[partition]))
@@ -191,6 +232,34 @@ std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum
         dcs.insert(plan.map->member(part.readers()[0])->labels.dc);
   }
   return dcs;
+}
+
+ScanGaps gaps_of(const ScanPlan& plan, const Answering& replicas, const Answering& hints) {
+  const bool has_hints =
+      plan.keyspace->kind == KeyspaceKind::ap && counts_hints(*plan.keyspace, 0, false);
+  ScanGaps gaps;
+  for (PartitionId partition = plan.span.first; partition < plan.span.end; ++partition) {
+    const auto is_in = [partition](const Answering& answering, MemberNumber member) {
+      const auto found = answering.find(member);
+      return found != answering.end() && !found->second->contains(partition);
+    };
+    const PartitionRow& row = plan.placement->table[partition];
+    std::set<MemberNumber> unread;
+    for (const MemberNumber member : other_holders(*plan.map, row))
+      if (has_hints && !is_in(hints, member)) unread.insert(member);
+    const size_t holders = unread.size();
+    QuorumRule::Slots slots = 0;
+    for (size_t i = 0; i < row.slots.size(); ++i) {
+      const MemberNumber reader = reader_of(row.slots[i]);
+      if (is_in(replicas, reader) && (!has_hints || is_in(hints, reader))) continue;
+      slots |= static_cast<QuorumRule::Slots>(1U << i);
+      unread.insert(reader);
+    }
+    if (unread.empty() || !can_acknowledge(plan, row, slots, holders)) continue;
+    ++gaps.partitions;
+    gaps.members.merge(unread);
+  }
+  return gaps;
 }
 
 bool speaks_for(const ScanPlan& plan, MemberNumber member, PartitionId partition,

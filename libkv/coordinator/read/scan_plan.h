@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/coordinator/plan/quorum.h"
 #include "libkv/coordinator/plan/routing.h"
 #include "libkv/model/token.h"
 #include "libkv/ring/view.h"
@@ -36,9 +37,11 @@ struct ScanPlan {
 ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
                        const msg::ClientScan& request, const Routing& routing, Instant now);
 
+/// Returns the rule of each of the plan's rows, as quorum_for() does.
+Result<std::vector<QuorumRule>> rules_of_rows(const ScanPlan& plan, uint8_t r);
+
 struct ScanQuorum {
-  size_t needed = 1;
-  Quorum asked = Quorum::keyspace;  ///< `local` and `each` count in place of `needed`.
+  std::span<const QuorumRule> rules;  ///< For each of the plan's rows.
   bool hints_count = false;
   bool with_spares = false;            ///< Also members that are not needed.
   const std::set<MemberNumber>& gone;  ///< Asked, and failed to answer.
@@ -60,6 +63,14 @@ size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
 /// Returns the data centres in which a partition lacks its majority. REQUIRES: each-quorum.
 std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                                   const Answering& answering);
+
+/// The partitions in which members that were not read could have acknowledged a write on their own.
+struct ScanGaps {
+  size_t partitions = 0;
+  std::set<MemberNumber> members;
+};
+/// `hints` are the members whose hints were read before `replicas` were asked.
+ScanGaps gaps_of(const ScanPlan& plan, const Answering& replicas, const Answering& hints);
 
 /// Whether what the member says of the partition is to be believed: it is a reader of it, or, where
 /// hints count, a fallback.

@@ -34,6 +34,7 @@ class Purges {
   void on_time();
   /// Returns true if some partition is pending (purge_schedule.h).
   bool is_pending() const;
+  WallTime old_enough() const { return schedule_.old_enough(); }
 
  private:
   struct Purging;

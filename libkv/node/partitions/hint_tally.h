@@ -6,6 +6,7 @@
 // known so far. Lives on the loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -43,6 +44,12 @@ class HintTally {
   /// The same for a block, told apart by `what`.
   bool note_damage(const std::string& what);
 
+  /// No hint that has values expires before this time. It is 1970 until a walk has found it.
+  WallTime next_expiry() const { return next_expiry_; }
+  void note_expiry(WallTime time) { next_expiry_ = std::min(next_expiry_, time); }
+  /// A walk begins, which notes the expiries of all hints again.
+  void forget_expiries() { next_expiry_ = WallTime::max(); }
+
   bool is_counted() const { return counted_; }
   bool may_hold(const PartitionKey& partition) const;
   /// Whether it may hold any but unreadable ones; where counting failed, that is not to be
@@ -60,6 +67,7 @@ class HintTally {
   bool counted_ = false;
   bool failed_ = false;
   uint64_t version_ = 1;
+  WallTime next_expiry_{};
   int64_t count_ = 0;  // Below zero while only removals have been seen.
   int64_t bytes_ = 0;
   std::map<PartitionKey, int64_t> by_partition_;

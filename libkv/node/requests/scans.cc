@@ -36,10 +36,12 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
     const Standing standing = standing_of(row, core_.partitions.member);
     if (!standing.any()) continue;
     if (request.epoch < row.changed) return Answer::stale_epoch;
-    if (standing.holds_own() && !core_.partitions.outdated.contains(partition))
+    if (!request.hints_only && standing.holds_own() &&
+        !core_.partitions.outdated.contains(partition))
       add(request, Space::own, partition, sources);
     if (core_.partitions.hint_tally.may_hold(partition))
       add(request, Space::hint, partition, sources);
+    if (request.hints_only) continue;
     if (standing.filling || core_.partitions.in_doubt ||
         (standing.slot && core_.partitions.lacks_keys(request.keyspace, partition))) {
       refilling->push_back(id);

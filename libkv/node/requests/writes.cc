@@ -8,6 +8,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
+#include "libkv/model/value_strip.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/protocol/messages/answer_to.h"
 #include "libkv/protocol/messages/client_messages.h"
@@ -255,8 +256,10 @@ Answer Writes::mint_into(StoredRecord* stored, const Place& place, const msg::Mi
     asked.expiry = now + std::chrono::ceil<std::chrono::microseconds>(request.ttl);
   }
   asked.kind = place.kind;
-  const Minter minter{core_.partitions.member, core_.incarnation.value(),
-                      core_.settings.siblings_max, core_.settings.siblings_bytes_max};
+  asked.restores = request.restores;
+  Minter minter{core_.partitions.member, core_.incarnation.value(), core_.settings.siblings_max,
+                core_.settings.siblings_bytes_max};
+  if (!core_.time_is_disputed) minter.expiry_time = now;
   const MintOutcome outcome = kv::mint(stored, asked, minter, now, core_.random);
   watch_siblings(place, stored->record);
   *repeated = outcome == MintOutcome::repeated;
@@ -462,6 +465,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
     KV_ASSIGN(const Sequence sequence, core_.store.apply(batch));
     note_dropped(place, before, after);
     core_.partitions.hint_tally.changed(place.partition, before.stored_bytes, stored_bytes);
+    core_.partitions.hint_tally.note_expiry(strippable_at(after.stored.record));
     return Written{sequence, digest};
   }
   const Leaves::Change leaf = core_.store.leaves.plan(place.partition, place.keyspace, place.token,

@@ -109,9 +109,10 @@ struct ClientPut {
   /// it by then, so the replicas are first asked for it. A coordinator clears this if it is unused.
   Duration extension{};
   bool follows_extension = false;  ///< An earlier try was sent with an extension.
+  bool restores = false;           ///< It puts a saved sibling back, even beyond siblings_max.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
-            ae, af, ag, ah, ai)
-  static constexpr size_t kLaterFields = 20;
+            ae, af, ag, ah, ai, aj)
+  static constexpr size_t kLaterFields = 21;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 /// The detail of a failed put begins with this if a try with more time would do better. On the
@@ -139,8 +140,9 @@ struct PutDone {
   /// failed.
   std::vector<KeyRecord> records = {};
   bool was_handed_on = false;  ///< The key is contended, so another coordinator has run the rounds.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 5;
+  uint64_t old_bytes = 0;      ///< For a lock: the size of the key's value.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 6;
 };
 
 /// What a transaction does with a key. On the wire: never change.
@@ -197,7 +199,9 @@ struct TxnStep {
   SharedBytes expected;
   bool returns_value = false;
   ClientPut put;
-  KV_FIELDS(a, b, c, d, e, f, g)
+  uint64_t old_bytes_max = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// Answered by GetDone.
@@ -331,6 +335,14 @@ struct PauseTransactions {
   KV_FIELDS(a, b)
 };
 
+/// Whether a scan must find every write that was acknowledged with the keyspace's W. On the wire:
+/// never change.
+enum class Coverage : uint8_t {
+  unchecked = 0,   ///< It reads R replicas.
+  complete = 1,    ///< It also reads the hints, and fails if unread members could have a write.
+  incomplete = 2,  ///< The same, but it then only says so.
+};
+
 /// One page of a scan, in key order. Answered by ScanDone.
 struct ClientScan {
   RequestId id = 0;
@@ -359,8 +371,10 @@ struct ClientScan {
   /// In a span of one partition, only one replica sends values, and the others their outlines.
   bool reads_values_once = false;
   Duration timeout{};  ///< As in ClientGet.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y)
-  static constexpr size_t kLaterFields = 13;
+  /// The least that the client accepts. With `complete`, an ap keyspace's R does not apply.
+  Coverage coverage = Coverage::unchecked;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z)
+  static constexpr size_t kLaterFields = 14;
 };
 
 struct ScanDone {
@@ -380,8 +394,9 @@ struct ScanDone {
   uint32_t partitions = 0;
   PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
   IntentNews intents = {};
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 7;
+  Coverage coverage = Coverage::unchecked;  ///< If it is `incomplete`, `detail` says why.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
+  static constexpr size_t kLaterFields = 8;
 };
 
 }  // namespace kv::msg

@@ -71,8 +71,9 @@ struct Mint {
   bool last_resort = false;
   /// Another replica is at the keyspace's size limit, so the put is denied here if it adds data.
   bool must_not_grow = false;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s)
-  static constexpr size_t kLaterFields = 4;
+  bool restores = false;  ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t)
+  static constexpr size_t kLaterFields = 5;
 };
 
 struct MintMade {
@@ -130,8 +131,9 @@ struct Merged {
   /// A node of the first release does not set it: its `older` may cover newer siblings, too.
   bool names_older = false;
   bool provisional = false;  ///< As in MintMade.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 2;
+  bool stops = false;        ///< As in MintMade.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// Before a put is made again: does this member know it? From now on the member refuses its
@@ -220,8 +222,9 @@ struct ScanPage {
   uint64_t record_bytes_max = 0;  ///< The page ends before a larger one; 0: it does not.
   bool outlined = false;          ///< Outlines replace the values (model/value_outline.h).
   PartitionSpan span = {};        ///< If set, only these are read. An older kv-node reads all.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
+  bool hints_only = false;        ///< The member's own records are not needed.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  static constexpr size_t kLaterFields = 4;
 };
 
 struct KeyRecord {

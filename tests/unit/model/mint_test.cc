@@ -120,6 +120,32 @@ TEST_F(Mint, TheCapRefusesOnlyWhatWouldLeaveMore) {
   EXPECT_EQ(stored.record.siblings.size(), 1u);
 }
 
+TEST_F(Mint, SiblingsThatNoGetShowsDoNotUseUpTheCap) {
+  minter.siblings_max = 4;
+  minter.expiry_time = kNow;
+  put(request(1, PutMode::sibling));
+  for (uint64_t i = 2; i < 40; ++i) {
+    MintRequest hidden = request(i, PutMode::sibling);
+    if (i % 3 == 0) hidden.value = SharedBytes::copy_of("equal");
+    if (i % 3 == 1) hidden.expiry = kNow;
+    hidden.tombstone = i % 3 == 2;
+    ASSERT_EQ(put(hidden), MintOutcome::minted) << i;
+    ASSERT_LE(stored.record.siblings.size(), 4u);
+  }
+  EXPECT_EQ(visible_siblings(stored.record, kNow).size(), 2u);
+}
+
+TEST_F(Mint, OfEqualSiblingsTheOneThatLivesLongestStays) {
+  minter.siblings_max = 2;
+  for (uint64_t i = 1; i <= 5; ++i) {
+    MintRequest equal = request(i, PutMode::sibling);
+    equal.value = SharedBytes::copy_of("equal");
+    if (i > 1) equal.expiry = kNow + 1s;
+    ASSERT_EQ(put(equal), MintOutcome::minted);
+  }
+  EXPECT_FALSE(stored.record.is_dead(kNow + 1h));
+}
+
 TEST_F(Mint, TheCapCountsBytesButNeverRefusesALoneValue) {
   minter.siblings_bytes_max = 10;
   MintRequest large = request(1);

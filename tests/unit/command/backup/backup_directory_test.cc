@@ -149,7 +149,7 @@ TEST_F(BackupDirectory, ADamagedBackupDoesNotCount) {
   EXPECT_EQ(surplus(1).size(), 3u);
 }
 
-TEST_F(BackupDirectory, TornBackupsWarnAndDoNotDisplaceTheLastWholeOne) {
+TEST_F(BackupDirectory, TornBackupsDoNotDisplaceTheLastWholeOne) {
   transactions_ = SavedTransactions::whole;
   const std::string oldest = save(1);
   const std::string whole = save(2);
@@ -157,9 +157,8 @@ TEST_F(BackupDirectory, TornBackupsWarnAndDoNotDisplaceTheLastWholeOne) {
   const std::string torn = save(3);
   save(4);
   EXPECT_EQ(surplus(1), (Paths{oldest, torn}));
-  const Messages messages("", &warnings_);
-  EXPECT_FALSE(warn_if_torn(read_backup(whole).value(), messages));
-  EXPECT_TRUE(warn_if_torn(read_backup(torn).value(), messages, "cache"));
+  EXPECT_FALSE(read_backup(whole).value().may_be_torn("cache"));
+  EXPECT_TRUE(read_backup(torn).value().may_be_torn("cache"));
 }
 
 }  // namespace

@@ -116,29 +116,26 @@ TEST_F(MemberSilenceTest, ARequestCountsTheSilenceBeforeItWasSent) {
   EXPECT_TRUE(gives_up(10s, &asking));
 }
 
-TEST_F(MemberSilenceTest, AMemberThatAnswersOnlyOthersIsGivenUpAfterTwiceThePatience) {
+// Other requests still count such a member, and would not look at its fallback.
+TEST_F(MemberSilenceTest, AMemberThatAnswersOnlyOthersIsNeverGivenUp) {
   Asking asking;
   asking.begin_wait(at_);
-  pass(1999ms);
+  pass(9s);
   EXPECT_FALSE(gives_up(10s, &asking));
-  EXPECT_EQ(asking.look_at, at_.now + 1ms);
-  pass(1ms);
-  EXPECT_TRUE(gives_up(10s, &asking));
+  EXPECT_GT(asking.look_at, at_.now);
 }
 
-// The times are those of the third try within a timeout of 5 seconds.
-TEST_F(MemberSilenceTest, AShortRetryHasTheWholePatienceWithAPausedDisk) {
-  const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, 5s);
+TEST_F(MemberSilenceTest, AShortRetryOfAReadHasTheWholePatience) {
   Asking asking;
   asking.begin_wait(at_);
+  silence_.asked(2, at_.now);
   pass(999ms);
-  EXPECT_FALSE(gives_up(third, &asking));
   EXPECT_FALSE(gives_up(Patience::of_read(1s, 1200ms, 5s), &asking));
   pass(1ms);
   EXPECT_TRUE(gives_up(Patience::of_read(1s, 1200ms, 30s), &asking));
-  EXPECT_TRUE(gives_up(third, &asking));
 }
 
+// The times are those of the third try within a timeout of 5 seconds.
 TEST_F(MemberSilenceTest, AShortRetryOfAPutHasTheWholePatienceWithAPausedMember) {
   const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, 5s);
   Asking asking;
@@ -151,11 +148,12 @@ TEST_F(MemberSilenceTest, AShortRetryOfAPutHasTheWholePatienceWithAPausedMember)
 }
 
 // Such a client would never send a longer try.
-TEST_F(MemberSilenceTest, ARetryWithoutATimeoutGivesUpAStalledDiskBeforeItEnds) {
+TEST_F(MemberSilenceTest, ARetryWithoutATimeoutGivesUpAPausedMemberBeforeItEnds) {
   const Patience second = Patience::of_retried_put(1s, 1111ms, 1667ms, {});
   const Patience third = Patience::of_retried_put(1s, 741ms, 2778ms, {});
   Asking asking;
   asking.begin_wait(at_);
+  silence_.asked(2, at_.now);
   pass(493ms);
   EXPECT_FALSE(gives_up(third, &asking));
   pass(1ms);

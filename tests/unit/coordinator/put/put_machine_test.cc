@@ -591,5 +591,98 @@ TEST_F(PutMachineTest, FullDisksAreKnownBeforeAnythingIsMade) {
   take<msg::Mint>();
 }
 
+/// Five members, of which 4 and 5 are fallbacks. All that are asked answer at once.
+class SloppyPutTest : public PutMachineTest {
+ protected:
+  SloppyPutTest() { ring_ = {5, 3, 2, 2}; }
+
+  msg::PutDone run() {
+    routing_.on_view(ring_.publish());
+    for (MemberNumber member = 1; member <= 5; ++member)
+      routing_.hear_clock(member, {member, 1s}, at_.now);
+    next();
+    begin();
+    for (size_t done = 0; !actions_.reply; ++done) {
+      for (; done == actions_.to_nodes.size() && !actions_.reply;) {
+        at_.now = actions_.wake_at.value();
+        machine_->on_tick(at_, &actions_);
+      }
+      if (!actions_.reply) answer(ToNode(actions_.to_nodes[done]));
+    }
+    return std::get<msg::PutDone>(*actions_.reply);
+  }
+  void answer(const ToNode& request) {
+    if (!ring_.view.may_serve(request.to)) return;
+    const Answer refusal = refusals_[request.to];
+    if (const auto* mint = std::get_if<msg::Mint>(&request.message)) {
+      msg::MintMade told = made(mint->id);
+      told.answer = refusal;
+      machine_->on_answer(told, at_, &actions_);
+      if (refusal == Answer::ok) machine_->on_answer(msg::MintDurable{mint->id}, at_, &actions_);
+    } else if (const auto* merge = std::get_if<msg::Merge>(&request.message)) {
+      msg::Merged merged;
+      merged.id = merge->id;
+      merged.answer = refusal;
+      merged.stops = stops_;
+      machine_->on_answer(merged, at_, &actions_);
+    }
+  }
+  void fill(MemberNumber member) { ring_.view.liveness[member].daemons_up |= kNodeIsFull; }
+
+  std::map<MemberNumber, Answer> refusals_;
+  bool stops_ = false;
+};
+
+TEST_F(SloppyPutTest, NoHintCountsWhileWReplicasAnswerReads) {
+  fill(2);
+  EXPECT_EQ(run().slots, 2);
+  ring_.set_up(3, false);
+  const msg::PutDone done = run();
+  EXPECT_EQ(done.answer, Answer::unavailable);
+  EXPECT_NE(done.detail.find("member 2: no space"), std::string::npos) << done.detail;
+  ring_.set_up(3, true);
+  fill(3);
+  EXPECT_EQ(run().answer, Answer::unavailable);
+}
+
+TEST_F(SloppyPutTest, HintsForDeadReplicasCountBesideAFullOne) {
+  fill(1);
+  ring_.set_up(2, false);
+  ring_.set_up(3, false);
+  const msg::PutDone done = run();
+  EXPECT_EQ(done.answer, Answer::ok);
+  EXPECT_EQ(done.hints, 2);
+}
+
+TEST_F(SloppyPutTest, AReplicaThatRefusesIsReplacedOnlyIfGetsDoNotTrustIt) {
+  for (const Answer refusal : {Answer::no_space, Answer::io, Answer::busy, Answer::invalid}) {
+    refusals_ = {{2, refusal}, {3, refusal}};
+    EXPECT_EQ(run().answer, Answer::unknown) << to_string(refusal);
+  }
+  for (const Answer refusal : {Answer::corrupt, Answer::no_map, Answer::refilling}) {
+    refusals_ = {{2, refusal}, {3, refusal}};
+    EXPECT_EQ(run().hints, 1) << to_string(refusal);
+  }
+  refusals_ = {{2, Answer::busy}, {3, Answer::busy}};
+  stops_ = true;
+  EXPECT_EQ(run().hints, 1);
+}
+
+TEST_F(SloppyPutTest, MintsThatFullDisksRefuseLeaveNothingAtAFallback) {
+  refusals_ = {{1, Answer::no_space}, {2, Answer::no_space}, {3, Answer::no_space}};
+  EXPECT_EQ(run().answer, Answer::unavailable);
+}
+
+TEST_F(SloppyPutTest, AMovingSlotCountsWithAHintOnlyIfItsReaderHasThePut) {
+  ring_ = {6, 3, 2, 2};
+  ring_.slot(1) = {2, 6, SlotStage::write_both};
+  ring_.map.placements[0].table[0].fallbacks = {4, 5};
+  ring_.set_up(3, false);
+  fill(6);
+  EXPECT_EQ(run().answer, Answer::ok);
+  refusals_ = {{2, Answer::no_space}};
+  EXPECT_EQ(run().answer, Answer::unknown);
+}
+
 }  // namespace
 }  // namespace kv

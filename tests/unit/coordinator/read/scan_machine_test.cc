@@ -21,8 +21,9 @@ class ScanWorld {
 
   testing::SmallRing ring;
   std::map<MemberNumber, std::map<std::string, Record>> held;
-  std::map<MemberNumber, int> silent_after;     ///< Pages that it still answers.
-  std::map<MemberNumber, std::string> damaged;  ///< It cannot read this key's partition.
+  std::function<void(const msg::ScanPage&)> on_page;  ///< Is called before a member answers.
+  std::map<MemberNumber, int> silent_after;           ///< Pages that it still answers.
+  std::map<MemberNumber, std::string> damaged;        ///< It cannot read this key's partition.
   std::set<MemberNumber> asked;
   int pages_with_values = 0;
   std::map<std::string, uint64_t> large;  ///< Keys, and the bytes that they are said to have.
@@ -108,8 +109,10 @@ class ScanWorld {
   }
 
   msg::ScanPageDone answer(MemberNumber member, const msg::ScanPage& page) {
+    if (on_page) on_page(page);
     std::vector<msg::KeyRecord> found;
     for (const auto& [key, record] : held[member]) {
+      if (page.hints_only && member <= ring.map.placements[0].n) break;
       if (key < page.from || (!page.to.empty() && key >= page.to)) continue;
       if (damaged.contains(member) && partition(key) == partition(damaged[member])) continue;
       found.push_back({SharedBytes(key), record, 0});
@@ -160,6 +163,54 @@ ScanWorld five_keys(uint8_t r = 2, bool strict = false) {
 TEST(ScanMachine, MergesTheStreamsInKeyOrder) {
   ScanWorld world = five_keys(3);
   EXPECT_EQ(world.all({}), "a=a1 b=b2 c=c1 e=e1 ");
+}
+
+msg::ClientScan covering(msg::Coverage coverage = msg::Coverage::complete) {
+  msg::ClientScan scan;
+  scan.strict = true;
+  scan.coverage = coverage;
+  return scan;
+}
+
+TEST(ScanMachine, ACompleteScanMissesNoHintThatIsHandedOffMeanwhile) {
+  for (int moment = 0; moment < 40; ++moment) {
+    ScanWorld world(5, 2);
+    for (const char* key : {"a", "b", "c", "d", "e"}) {
+      world.put(1, key, 1);
+      world.put(4, key, 2);
+    }
+    int pages = 0;
+    world.on_page = [&](const msg::ScanPage&) {
+      if (pages++ == moment) world.held[3] = std::exchange(world.held[4], {});
+    };
+    std::string text = world.all(covering());
+    std::erase_if(text, [](char each) { return each == '|' || each == ' '; });
+    EXPECT_EQ(text, "a=a2b=b2c=c2d=d2e=e2") << moment;
+  }
+}
+
+TEST(ScanMachine, AScanIsCompleteUnlessTheUnreadMembersFormAWriteQuorum) {
+  using enum msg::Coverage;
+  for (const bool is_strict : {false, true}) {
+    for (MemberNumber one = 1; one <= 5; ++one) {
+      for (MemberNumber other = one; other <= 5; ++other) {
+        ScanWorld world(5, 1, is_strict);
+        world.take_down(one);
+        world.take_down(other);
+        const bool has_gap = one != other && (!is_strict || other <= 3);
+        EXPECT_EQ(world.page(covering()).answer, has_gap ? Answer::unavailable : Answer::ok);
+        EXPECT_EQ(world.page(covering(incomplete)).coverage, has_gap ? incomplete : complete);
+      }
+    }
+  }
+}
+
+TEST(ScanMachine, ACompleteScanAsksMembersThatSeemToBeDown) {
+  ScanWorld world(5, 2);
+  world.put(4, "a", 1);
+  world.ring.set_up(4, false);
+  world.ring.set_up(5, false);
+  EXPECT_EQ(world.all(covering()), "a=a1 ");
 }
 
 TEST(ScanMachine, PagesAreExact) {

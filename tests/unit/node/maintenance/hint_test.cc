@@ -47,6 +47,29 @@ TEST_F(HintTest, AFallbackAnswersWithItsHint) {
   EXPECT_EQ(values(read("k").record), std::vector<std::string>{"a"});
 }
 
+TEST_F(HintTest, AHintLosesItsValuesOnceAllOfThemHaveExpired) {
+  open(4);
+  Record brief = foreign(1, 1, "a");
+  brief.siblings[0].expiry = process.environment().clock.wall() + 1min;
+  merge("brief", brief, {2});
+  merge("half", brief, {2});
+  merge("half", foreign(3, 1, "b"), {2});
+  const auto wait = [this](Duration time) {
+    pass(time);
+    run();
+  };
+  wait(50s);
+  EXPECT_EQ(read("brief").record, brief);
+  // After a restart, the expiries have to be found again.
+  stop_and_open();
+  wait(1min);
+  const Record stripped = read("brief").record;
+  EXPECT_EQ(stripped.value_bytes(), 0u);
+  EXPECT_EQ(kv::merge(brief, stripped), stripped);
+  EXPECT_EQ(read("half").record.value_bytes(), 2u);
+  EXPECT_EQ(list(2).hints.size(), 2u);
+}
+
 TEST_F(HintTest, AMintIntoAHintHasItsOwnActor) {
   open(4);
   msg::Mint request = mint_of("k", "a");
