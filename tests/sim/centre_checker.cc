@@ -55,6 +55,21 @@ void CentreChecker::saw_get(const Served& get, Instant begun, const Record& visi
   }
 }
 
+void CentreChecker::saw_backup(const Keyspace& keyspace, Instant begun,
+                               const std::map<std::string, Record>& rows) {
+  for (const auto& [key, puts] : puts_) {
+    const uint64_t value = rows.contains(key) ? highest_value_of(rows.at(key)) : 0;
+    const auto is_missing = [&](const Put& put) {
+      return put.served.keyspace->name == keyspace.name && put.value > value &&
+             put.acknowledged <= begun;
+    };
+    if (const auto missing = std::ranges::find_if(puts, is_missing); missing != puts.end())
+      cluster_.history().violation(key + ": unsaved: a backup has " + std::to_string(value) +
+                                   " after " + std::to_string(missing->value) +
+                                   " was acknowledged");
+  }
+}
+
 // --- PlaceChecker -------------------------------------------------------------------------------
 
 struct PlaceChecker::FrameWitness {

@@ -44,6 +44,9 @@ class CentreChecker {
 
   void saw_acknowledged(const Served& put, uint64_t value, unsigned slots);
   void saw_get(const Served& get, Instant begun, const Record& visible);
+  /// A complete backup has the puts of all data centres.
+  void saw_backup(const Keyspace& keyspace, Instant begun,
+                  const std::map<std::string, Record>& rows);
   const std::map<std::string, std::vector<Put>>& puts() const { return puts_; }
 
  private:

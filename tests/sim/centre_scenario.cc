@@ -11,8 +11,8 @@ namespace {
 
 class CentreScenario {
  public:
-  CentreScenario(SimCluster& cluster, const CentreRun& run)
-      : cluster_(cluster), run_(run), random_(run.seed), checker_(cluster) {}
+  CentreScenario(SimCluster& cluster, CentreChecker& checker, const CentreRun& run)
+      : cluster_(cluster), run_(run), random_(run.seed), checker_(checker) {}
 
   void run();
 
@@ -29,7 +29,7 @@ class CentreScenario {
   SimCluster& cluster_;
   const CentreRun run_;
   Random random_;
-  CentreChecker checker_;
+  CentreChecker& checker_;
   std::map<SimHost, unsigned> centres_;  // Of the applications.
   std::vector<std::unique_ptr<SimWriter>> writers_;
   std::vector<std::unique_ptr<SimFollower>> followers_;
@@ -122,8 +122,8 @@ void CentreScenario::run() {
 
 }  // namespace
 
-void run_centres(SimCluster& cluster, const CentreRun& run) {
-  CentreScenario(cluster, run).run();
+void run_centres(SimCluster& cluster, CentreChecker& checker, const CentreRun& run) {
+  CentreScenario(cluster, checker, run).run();
 }
 
 }  // namespace kv

@@ -3,7 +3,7 @@
 // what is checked.
 #pragma once
 
-#include "tests/sim/sim_cluster.h"
+#include "tests/sim/centre_checker.h"
 
 namespace kv {
 
@@ -15,6 +15,6 @@ struct CentreRun {
 };
 
 /// Leaves the cluster healed. REQUIRES: it has formed, and has several data centres.
-void run_centres(SimCluster& cluster, const CentreRun& run);
+void run_centres(SimCluster& cluster, CentreChecker& checker, const CentreRun& run);
 
 }  // namespace kv

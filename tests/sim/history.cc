@@ -80,6 +80,9 @@ void History::end_put(const std::string& key, const msg::ClientPut& put, const m
     entry.acknowledged_at = now;
     entry.reply_context = done.context;
     entry.slots = done.slots;
+    entry.met_outage =
+        !entry.terms.strict &&
+        (outages_ == nullptr || outages_->was_short(key, entry.terms.w, entry.begun));
     entry.copies = unsigned{done.slots} + done.hints;
     if (entry.terms.grows && entry.copies > 1) --entry.copies;  // Two slots may be on one disk.
     check_backing(key, put.put, entry, done);
@@ -420,8 +423,9 @@ bool History::replaces(const KeyHistory& history, const PutId& plain_id, const P
   for (const auto& [attempt, mints] : plain.mints)
     for (const Mint& mint : mints)
       if (!plain.tombstone && mint.timestamp <= left.timestamp) return false;
-  const unsigned slots = plain.terms.strict ? std::min(plain.slots, plain.terms.w) : plain.slots;
-  return put.slots + slots > plain.terms.n + copies_lost_;
+  const unsigned slots = plain.terms.strict ? std::min(plain.slots, plain.terms.w)
+                                            : slots_of(plain, plain.acknowledged_at);
+  return slots_of(put, plain.begun) + slots > plain.terms.n + copies_lost_;
 }
 
 void History::judge_left(const std::string& key, const KeyHistory& history, const Record& visible) {
@@ -438,21 +442,38 @@ void History::judge_left(const std::string& key, const KeyHistory& history, cons
   }
 }
 
-bool History::binds_strict(const Put& put, unsigned r, unsigned n) const {
-  return put.acknowledged && put.terms.strict && put.terms.w + r > n &&
+/// Returns true if W of the put's own slots must hold it at that time.
+bool History::is_on_replicas(const Put& put, Instant time) const {
+  if (!put.acknowledged || put.acknowledged_at > time) return false;
+  return !put.met_outage ||
+         (outages_ != nullptr && outages_->hints_delivered_after(put.acknowledged_at) <= time);
+}
+
+unsigned History::slots_of(const Put& put, Instant time) const {
+  return is_on_replicas(put, time) && !put.terms.grows ? std::max(put.slots, put.terms.w)
+                                                       : put.slots;
+}
+
+bool History::binds(const Put& put, const Read& read) const {
+  return is_on_replicas(put, read.began) && put.terms.w + read.r > read.n &&
          put.copies > copies_lost_of(put) && !put.mints.empty();
 }
 
-void History::end_strict_get(const std::string& key, const msg::GetDone& done,
-                             const StrictGet& get) {
+bool History::is_excused(const std::string& key, const Read& read) {
+  return !read.strict && (outages_ == nullptr || outages_->was_short(key, read.r, read.began));
+}
+
+void History::end_get(const std::string& key, const msg::GetDone& done, const Read& get) {
   if (done.answer != Answer::ok && done.answer != Answer::not_found) return;
+  if (is_excused(key, get)) return;
   ++figures_.gets_checked;
   KeyHistory& history = keys_[key];
-  check_strict(key, done.record, get, "get");
+  check_fresh(key, done.record, get, "get");
   check_deleted(key, done.record, get);
+  if (!get.strict) return;
   // Nobody need know a record that was purged, and not all slots drop it at the same moment.
   static constexpr Duration kPurgeTime = 20s;
-  const auto is_before_purge = [&history](const StrictGet& earlier) {
+  const auto is_before_purge = [&history](const Read& earlier) {
     return history.purged && earlier.began <= *history.purged + kPurgeTime;
   };
   for (const auto& [earlier, context] : history.strict_gets)
@@ -463,7 +484,7 @@ void History::end_strict_get(const std::string& key, const msg::GetDone& done,
   history.strict_gets.emplace_back(get, done.record.context);
 }
 
-void History::check_deleted(const std::string& key, const Record& visible, const StrictGet& read) {
+void History::check_deleted(const std::string& key, const Record& visible, const Read& read) {
   const KeyHistory& history = keys_[key];
   for (const Sibling& sibling : visible.siblings) {
     const auto found = history.puts.find(sibling.put);
@@ -471,21 +492,16 @@ void History::check_deleted(const std::string& key, const Record& visible, const
     const Put& put = found->second;
     if (!put.acknowledged || put.sent_twice || is_made_again(put)) continue;
     for (const auto& [id, plain] : history.puts) {
-      const bool binds = plain.tombstone && plain.acknowledged_at <= read.began &&
-                         binds_strict(plain, read.r, read.n);
-      if (binds && replaces(history, id, put, sibling))
+      if (plain.tombstone && binds(plain, read) && replaces(history, id, put, sibling))
         say(key + ": undeleted: put " + shown(sibling.put) + " is shown after the plain delete " +
             shown(id));
     }
   }
 }
 
-void History::saw_strict_row(const std::string& key, const Record& visible, const StrictGet& scan) {
-  check_strict(key, visible, scan, "scan");
-}
-
-void History::check_strict(const std::string& key, const Record& visible, const StrictGet& read,
-                           const char* what) {
+template <typename Binds>
+void History::check_known(const std::string& key, const Record& visible, const std::string& what,
+                          const Binds& binds) {
   const KeyHistory& history = keys_[key];
   std::optional<std::set<PutId>> accounted;
   const auto is_purged_away = [&](const PutId& id) {
@@ -494,10 +510,49 @@ void History::check_strict(const std::string& key, const Record& visible, const 
     return accounted->count(id) != 0;
   };
   for (const auto& [id, put] : history.puts) {
-    if (!binds_strict(put, read.r, read.n) || put.acknowledged_at > read.began) continue;
-    if (!covers_any(visible.context, id, put) && !is_purged_away(id))
-      say(key + ": stale: a strict " + what + " does not know the put " + shown(id) +
+    if (binds(put) && !covers_any(visible.context, id, put) && !is_purged_away(id))
+      say(key + ": " + what + " does not know the put " + shown(id) +
           " acknowledged before it began; it knows " + to_string(visible.context));
+  }
+}
+
+void History::check_fresh(const std::string& key, const Record& visible, const Read& read,
+                          const char* what) {
+  check_known(key, visible, std::string("stale: a ") + (read.strict ? "strict " : "sloppy ") + what,
+              [&](const Put& put) { return binds(put, read); });
+}
+
+void History::saw_row(const std::string& key, const Record& visible, const Read& scan) {
+  if (!is_excused(key, scan)) check_fresh(key, visible, scan, "scan");
+}
+
+void History::saw_no_row(const std::string& key, const Read& scan) {
+  if (keys_.contains(key)) saw_row(key, Record(), scan);
+}
+
+void History::saw_backup(const std::string& keyspace, unsigned w, Instant began,
+                         const std::map<std::string, Record>& rows) {
+  ++figures_.backups_checked;
+  const auto must_be_saved = [&](const Put& put) {
+    return put.acknowledged && put.acknowledged_at <= began && put.terms.w >= w &&
+           put.copies > copies_lost_of(put) && !put.mints.empty();
+  };
+  for (const auto& [key, history] : keys_) {
+    if (!key.starts_with(keyspace + "/")) continue;
+    if (const auto row = rows.find(key); row != rows.end()) {
+      check_known(key, row->second, "unsaved: a backup", must_be_saved);
+      continue;
+    }
+    // An absent key has no context. It is right if each value may have expired or been replaced.
+    for (const auto& entry : history.puts) {
+      const Put& put = entry.second;
+      const auto covers_it = [&](const auto& other) {
+        return other.first != entry.first && covers_put(other.second, entry.first, put);
+      };
+      if (must_be_saved(put) && !put.tombstone && put.ttl == Duration::zero() &&
+          std::ranges::none_of(history.puts, covers_it))
+        say(key + ": unsaved: a backup lacks the put " + shown(entry.first));
+    }
   }
 }
 
@@ -517,18 +572,6 @@ void History::saw_visible(const std::string& key, const Record& visible, Instant
         !expiry_is_excused_)
       violation(key + ": false: put " + shown(sibling.put) + " is shown long after its expiry");
   }
-}
-
-std::set<std::string> History::known_to_strict(const std::vector<std::string>& keys, unsigned r,
-                                               unsigned n) const {
-  std::set<std::string> known;
-  for (const std::string& key : keys) {
-    const auto found = keys_.find(key);
-    if (found == keys_.end()) continue;
-    for (const auto& [id, put] : found->second.puts)
-      if (binds_strict(put, r, n)) known.insert(key);
-  }
-  return known;
 }
 
 std::vector<std::string> History::keys() const {

@@ -12,15 +12,20 @@
 //   again     a strict put that was made more than once
 //   left      in the end, a value beside a plain put that began after it was acknowledged and is
 //             newer, at a slot that held both: a plain overwrite leaves nothing older
-//   undeleted a strict get shows a value that was acknowledged before an acknowledged plain delete
-//             began, whatever their timestamps
-//   stale     a strict get or a row of a strict scan that began after an acknowledged put and does
-//             not know it (their quorums overlapping), or a get that knows less than an earlier one
+//   undeleted a get shows a value that was acknowledged before an acknowledged plain delete began,
+//             whatever their timestamps
+//   stale     a get or a row of a scan that began after an acknowledged put and does not know it
+//             (their quorums overlapping), or a strict get that knows less than an earlier one
+//   unsaved   a complete backup lacks a put that was acknowledged with the keyspace's W before it
 //   false     a value shown for a key for which no client wrote it
 //   unbacked  a put answered ok, or its count of copies, without the word of as many slots that
 //   they
 //             hold it durably; a slot and a hint for it are one
 //   twice     a dot made for two values, or two attempts of a put in one record
+//
+// A sloppy request is held to the same rules as a strict one, unless the injected faults have left
+// its key with fewer replicas than its quorum (outage_log.h). Such a put counts once all hints have
+// been delivered.
 //
 // In an lww keyspace, a put covers those with lower timestamps instead.
 //
@@ -52,8 +57,20 @@
 
 namespace kv {
 
+/// What the injected faults excuse.
+class Outages {
+ public:
+  virtual ~Outages() = default;
+  /// Returns true if the key has had fewer than `needed` replicas at some moment since then.
+  virtual bool was_short(const std::string& key, unsigned needed, Instant since) = 0;
+  /// Returns the first moment after `time` at which no hint was left, or Instant::max().
+  virtual Instant hints_delivered_after(Instant time) const = 0;
+};
+
 class History {
  public:
+  /// Without this, all sloppy requests are excused. `outages` must outlive it.
+  void set_outages(Outages* outages) { outages_ = outages; }
   /// How many holders of a partition may lose what they held durably. Now, for good.
   void set_copies_lost(unsigned copies) { copies_lost_ = copies; }
   /// N and W may change while the open puts are tried.
@@ -95,19 +112,21 @@ class History {
   /// Its client has its answer.
   void end_put(const std::string& key, const msg::ClientPut& put, const msg::PutDone& done,
                Instant now);
-  /// A strict get of `r` of `n` slots began at `began` and was answered.
-  struct StrictGet {
+  /// A get or a scan that waits for `r` of `n` slots.
+  struct Read {
     Instant began, ended;
     unsigned r = 0, n = 0;
+    bool strict = false;
   };
-  void end_strict_get(const std::string& key, const msg::GetDone& done, const StrictGet& get);
-  /// A strict scan of the same terms showed this.
-  void saw_strict_row(const std::string& key, const Record& visible, const StrictGet& scan);
+  void end_get(const std::string& key, const msg::GetDone& done, const Read& get);
+  void saw_row(const std::string& key, const Record& visible, const Read& scan);
+  /// A scan has ended without showing this key, which is never deleted.
+  void saw_no_row(const std::string& key, const Read& scan);
+  /// A backup of the keyspace, which began at `began`, was said to be complete.
+  void saw_backup(const std::string& keyspace, unsigned w, Instant began,
+                  const std::map<std::string, Record>& rows);
   /// Anything was shown of a key.
   void saw_visible(const std::string& key, const Record& visible, Instant now);
-  /// Those of `keys` of which a strict read of `r` of `n` slots that begins now must know a put.
-  std::set<std::string> known_to_strict(const std::vector<std::string>& keys, unsigned r,
-                                        unsigned n) const;
 
   // Seen on the network.
   void saw_sent_twice(BytesView key, const PutId& put);
@@ -125,7 +144,7 @@ class History {
 
   struct Figures {
     uint64_t puts = 0, acknowledged = 0, unknown = 0, unavailable = 0, checked = 0;
-    uint64_t gets_checked = 0, scans_checked = 0;
+    uint64_t gets_checked = 0, scans_checked = 0, backups_checked = 0;
     uint64_t made_again = 0;     ///< Sloppy puts.
     uint64_t purged = 0;         ///< Records, at each slot.
     uint64_t transactions = 0;   ///< Of several keys, that have succeeded.
@@ -167,6 +186,7 @@ class History {
     unsigned copies = 0;  // That acknowledged it.
     unsigned slots = 0;   // Of these, not hints.
     bool sent_twice = false;
+    bool met_outage = false;  // It is sloppy, and fallbacks were allowed to count.
     bool acknowledged = false;
     Instant acknowledged_at{};
     CausalContext reply_context;
@@ -179,7 +199,7 @@ class History {
     std::map<PutId, Put> puts;
     std::set<PutId> open;           // Not answered yet.
     std::optional<Instant> purged;  // Last.
-    std::vector<std::pair<StrictGet, CausalContext>> strict_gets;
+    std::vector<std::pair<Read, CausalContext>> strict_gets;
   };
   struct Asked {
     std::string key;
@@ -217,13 +237,20 @@ class History {
   bool replaces(const KeyHistory& history, const PutId& plain_id, const Put& put,
                 const Sibling& left) const;
   static bool is_shown(const Record& visible, const PutId& id, const Put& put);
-  void check_strict(const std::string& key, const Record& visible, const StrictGet& read,
-                    const char* what);
-  void check_deleted(const std::string& key, const Record& visible, const StrictGet& read);
-  bool binds_strict(const Put& put, unsigned r, unsigned n) const;
+  bool is_excused(const std::string& key, const Read& read);
+  template <typename Binds>
+  void check_known(const std::string& key, const Record& visible, const std::string& what,
+                   const Binds& binds);
+  void check_fresh(const std::string& key, const Record& visible, const Read& read,
+                   const char* what);
+  void check_deleted(const std::string& key, const Record& visible, const Read& read);
+  bool is_on_replicas(const Put& put, Instant time) const;
+  unsigned slots_of(const Put& put, Instant time) const;
+  bool binds(const Put& put, const Read& read) const;
   unsigned copies_lost_of(const Put& put) const;
   void say(std::string what);
 
+  Outages* outages_ = nullptr;
   std::map<std::string, KeyHistory> keys_;
   std::map<std::pair<SimHost, msg::RequestId>, Asked> asked_;
   std::map<std::pair<SimHost, msg::RequestId>, AskedToMerge> asked_to_merge_;

@@ -2,7 +2,7 @@
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
 //          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]
-//          [--routes] [--no-thresholds]
+//          [--routes] [--dumps] [--no-thresholds]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
@@ -10,6 +10,7 @@
 // the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
 // the first violation. `--watch` prints every message about a key, such as `strict/1003`.
 // With `--routes`, clients learn the ring, and it is often stale or wrong (sim_routing.h).
+// With `--dumps`, complete dumps are compared with the acknowledged writes (sim_dumper.h).
 // With `--no-thresholds`, no seed lowers those of libkv/base/thresholds.h.
 // `--overlaps` demands that the purges of two leaders have overlapped. Prints what was violated and
 // the command that shows it again; the last line is one of figures. Exits 1 if anything was
@@ -31,7 +32,7 @@ struct Options {
   uint64_t seeds = 1;
   double seconds = 30;
   bool faults = true, twice = false, trace = false, stop = false, moves = false, overlaps = false;
-  bool routes = false, draws_thresholds = true;
+  bool routes = false, dumps = false, draws_thresholds = true;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -63,7 +64,7 @@ int usage(const char* what) {
       "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
       "[--no-faults] [--twice] [--trace]\n"
       "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n"
-      "       [--routes] [--no-thresholds]\n",
+      "       [--routes] [--dumps] [--no-thresholds]\n",
       what);
   return 64;
 }
@@ -81,6 +82,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->moves = true;
     } else if (name == "--routes") {
       options->routes = true;
+    } else if (name == "--dumps") {
+      options->dumps = true;
     } else if (name == "--no-thresholds") {
       options->draws_thresholds = false;
     } else if (name == "--overlaps") {
@@ -136,6 +139,7 @@ void add(const kv::SimRunResult& result, Totals* totals) {
   totals->figures.unavailable += result.figures.unavailable;
   totals->figures.gets_checked += result.figures.gets_checked;
   totals->figures.scans_checked += result.figures.scans_checked;
+  totals->figures.backups_checked += result.figures.backups_checked;
   for (size_t i = 0; i < kv::kFaultClasses; ++i) totals->faults[i] += result.faults[i];
 }
 
@@ -152,6 +156,7 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
   run.world = options.world;
   run.moves = options.moves;
   run.routes = options.routes;
+  run.dumps = options.dumps;
   run.draws_thresholds = options.draws_thresholds;
   run.stop = options.stop;
   kv::SimRunResult result = kv::run_seed(run);
@@ -178,7 +183,9 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
         options.faults ? "" : " --no-faults", options.only.empty() ? "" : " --only ",
         options.only.c_str(), options.world == nullptr ? "" : " --world ",
         options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "",
-        options.routes ? " --routes" : "", options.draws_thresholds ? "" : " --no-thresholds");
+        (std::string(options.routes ? " --routes" : "") + (options.dumps ? " --dumps" : ""))
+            .c_str(),
+        options.draws_thresholds ? "" : " --no-thresholds");
   std::fflush(stdout);
 }
 
@@ -186,7 +193,7 @@ void print(const Totals& totals) {
   std::printf(
       "seeds=%llu hours=%.2f puts=%llu made_again=%llu purged=%llu copied=%llu "
       "transactions=%llu acknowledged_checked=%llu "
-      "strict_gets_checked=%llu scans_checked=%llu unknown=%llu unavailable=%llu",
+      "gets_checked=%llu scans_checked=%llu unknown=%llu unavailable=%llu",
       static_cast<unsigned long long>(totals.seeds), totals.seconds / 3600,
       static_cast<unsigned long long>(totals.figures.puts),
       static_cast<unsigned long long>(totals.figures.made_again),
@@ -198,6 +205,8 @@ void print(const Totals& totals) {
       static_cast<unsigned long long>(totals.figures.scans_checked),
       static_cast<unsigned long long>(totals.figures.unknown),
       static_cast<unsigned long long>(totals.figures.unavailable));
+  std::printf(" dumps_checked=%llu",
+              static_cast<unsigned long long>(totals.figures.backups_checked));
   std::printf(" redis_checked=%llu", static_cast<unsigned long long>(totals.figures.redis_checked));
   for (size_t i = 0; i < kv::kFaultClasses; ++i)
     std::printf(" %s=%llu", to_string(static_cast<kv::FaultClass>(i)),

@@ -204,6 +204,31 @@ std::vector<std::string> LinearHistory::violations() const {
   return found;
 }
 
+std::vector<std::string> LinearHistory::unsaved(const std::string& keyspace, Instant began,
+                                                const std::map<std::string, Record>& rows) const {
+  using Outcome = LinearOperation::Result;
+  std::vector<std::string> found;
+  for (const auto& [key, operations] : keys_) {
+    if (!key.starts_with(keyspace + "/")) continue;
+    const auto row = rows.find(key);
+    // The latest moment at which the saved state may have been made.
+    Instant made = Instant::min();
+    for (const LinearOperation& each : operations) {
+      const bool makes_it =
+          row == rows.end() ? each.is_delete : each.put == row->second.siblings.at(0).put;
+      if (!each.is_get && makes_it)
+        made = std::max(made, each.result == Outcome::unknown ? Instant::max() : each.ended);
+    }
+    const auto replaces_it = [&](const LinearOperation& each) {
+      return !each.is_get && each.result == Outcome::done && each.begun > made &&
+             each.ended < began;
+    };
+    if (std::ranges::any_of(operations, replaces_it))
+      found.push_back(key + ": unsaved: a backup lacks a write that was acknowledged before it");
+  }
+  return found;
+}
+
 uint64_t LinearHistory::operations() const {
   uint64_t count = 0;
   for (const auto& [key, operations] : keys_) count += operations.size();

@@ -65,6 +65,10 @@ class LinearHistory {
   void excuse(const std::string& prefix, Instant since) { excused_.emplace(prefix, since); }
   /// A line for each key whose history is not linearizable, or cannot be judged.
   std::vector<std::string> violations() const;
+  /// Returns a line for each key of the keyspace that a backup has in a state which a write had
+  /// replaced before `began`.
+  std::vector<std::string> unsaved(const std::string& keyspace, Instant began,
+                                   const std::map<std::string, Record>& rows) const;
   uint64_t operations() const;
 
  private:

@@ -41,6 +41,7 @@ kv_sim = executable('kv_sim', files(
     'mistakes.cc',
     'nemesis.cc',
     'operator_chores.cc',
+    'outage_log.cc',
     'overload_trial.cc',
     'purge_judge.cc',
     'recovery_trials.cc',
@@ -53,6 +54,7 @@ kv_sim = executable('kv_sim', files(
     'sim_cluster.cc',
     'sim_command.cc',
     'sim_daemon.cc',
+    'sim_dumper.cc',
     'sim_member.cc',
     'sim_operator.cc',
     'sim_routing.cc',
@@ -91,7 +93,8 @@ foreach row : [
     ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12],
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
     ['failed_copies', 1, 2, 40, 10], ['old_clients', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
-    ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30]]
+    ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30], ['full_disks', 1, 6, 200, 15],
+    ['hinted_dumps', 1, 6, 200, 15]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.
@@ -128,6 +131,10 @@ runs += [['full-refills', 1, 3, 40, 10, ['--world', 'mishaps', '--only', 'wipe,d
 foreach world : ['absences', 'transactions', 'backups', 'lww']
   runs += [['impaired-' + world, 1, 2, 30, 15,
     ['--world', world, '--routes', '--moves', '--only', 'bad_link,full_disk,member_change']]]
+endforeach
+# Every complete dump has the writes that were acknowledged before it.
+foreach world : ['any', 'moves', 'lww', 'absences', 'centres']
+  runs += [['dumps-' + world, 1, 2, 30, 20, ['--world', world, '--dumps']]]
 endforeach
 # Long runs have applications that are idle for minutes.
 runs += [['centres', 1, 2, 40, 60, ['--world', 'centres']], ['centres-idle', 41, 1, 8, 130, ['--world', 'centres']],

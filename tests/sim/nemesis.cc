@@ -630,6 +630,7 @@ void Nemesis::rot_a_block(SimMember& member) {
   if (size == 0) return;
   const uint64_t offset = random_.below(size);
   rotten_ = &member;
+  cluster_.outages().note_damage(member.number());
   member.disk().rot(path, offset, static_cast<unsigned>(random_.below(8)));
   cluster_.trace().info("rot", {{"member", member.number()}, {"path", path}, {"offset", offset}});
   if (!world_.rots_logs) return;
@@ -666,6 +667,14 @@ void Nemesis::fill_a_disk() {
   SimMember& member = any_member();
   if (down_[member.number()] || !member.runs_all()) return;
   count(FaultClass::full_disk);
+  if (world_.disks_stay_full) {
+    const uint64_t left = member.world().disk_reserve_bytes * 3 / 4;
+    member.disk().set_capacity(member.disk().image().used_bytes() + left);
+    cluster_.trace().info("disk_fills", {{"member", member.number()}});
+    cluster_.scheduler().after(between(2s, 10s),
+                               [&member] { member.disk().set_capacity(std::nullopt); });
+    return;
+  }
   member.disk().set_capacity(member.disk().image().used_bytes() + random_.below(64u << 10));
   cluster_.trace().info("disk_fills", {{"member", member.number()}});
   restart_later(member, between(1s, 5s));

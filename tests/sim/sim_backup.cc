@@ -72,6 +72,7 @@ void SimBackup::ask_for_page(const std::string& from) {
   scan.from = from;
   scan.records_max = 2;
   scan.strict = scan.everywhere = scan.reads_values_once = true;
+  scan.coverage = msg::Coverage::complete;
   scan.span = {to_scan_.front(), to_scan_.front() + 1U};
   page_number_ = ++last_number_;
   start(page_number_, std::move(scan));

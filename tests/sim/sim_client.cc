@@ -172,8 +172,7 @@ void SimClient::begin_get(const SimKeyspace& keyspace, unsigned number, Instant 
   get.key = SharedBytes::copy_of(key_);
   get.strict = random_.chance(0.1);
   const unsigned r = quorum(keyspace.r, keyspace, &get.r);
-  strict_get_ = {};
-  if (keyspace.strict || get.strict) strict_get_ = {now, now, r, keyspace.n};
+  get_terms_ = {now, now, r, keyspace.n, keyspace.strict || get.strict};
   begin(std::move(get), now);
 }
 
@@ -261,7 +260,7 @@ void SimClient::read_all(const SimKeyspace& keyspace, const std::string& key) {
     key_ = key;
     get.key = SharedBytes::copy_of(key);
     get.r = static_cast<uint8_t>(msg::Quorum::all);
-    strict_get_ = {};
+    get_terms_ = {};
     begin(std::move(get), cluster_.scheduler().now());
   });
 }
@@ -274,18 +273,14 @@ void SimClient::begin_scan(const SimKeyspace& keyspace, Instant now) {
   scan.strict = random_.chance(0.1);
   const unsigned r = quorum(keyspace.r, keyspace, &scan.r);
   scan_ = {};
-  scan_.strict = keyspace.strict || scan.strict;
   unsigned keys = options_.keys;
   if (keyspace.grouped && random_.chance(0.7)) {
     keys = std::min(keys, 10u);
     scan.from = keyspace.name + "/100";
     scan.to = after_prefix(scan.from);
   }
-  std::vector<std::string> never_deleted;
-  for (unsigned i = 1; i < keys; i += 2) never_deleted.push_back(key_name(keyspace, i));
-  if (scan_.strict)
-    scan_.expected = cluster_.history().known_to_strict(never_deleted, r, keyspace.n);
-  scan_.terms = {now, now, r, keyspace.n};
+  for (unsigned i = 1; i < keys; i += 2) scan_.unshown.insert(key_name(keyspace, i));
+  scan_.terms = {now, now, r, keyspace.n, keyspace.strict || scan.strict};
   begin(std::move(scan), now);
 }
 
@@ -366,9 +361,9 @@ void SimClient::get_over(const msg::GetDone& done, Instant now) {
   if (done.record.kind == RecordKind::linearizable) return;
   contexts_[key_] = done.record.context;
   cluster_.history().saw_visible(key_, done.record, now);
-  if (strict_get_.n == 0) return;
-  strict_get_.ended = now;
-  cluster_.history().end_strict_get(key_, done, strict_get_);
+  if (get_terms_.n == 0) return;
+  get_terms_.ended = now;
+  cluster_.history().end_get(key_, done, get_terms_);
 }
 
 void SimClient::scan_page_over(const msg::ScanDone& done, Instant now) {
@@ -378,22 +373,20 @@ void SimClient::scan_page_over(const msg::ScanDone& done, Instant now) {
   for (const msg::KeyRecord& row : done.records) {
     const std::string key(row.key.view());
     history.saw_visible(key, row.record, now);
-    if (scan_.strict) history.saw_strict_row(key, row.record, scan_.terms);
+    history.saw_row(key, row.record, scan_.terms);
     if (!scan_.last.empty() && (scan.reverse ? key >= scan_.last : key <= scan_.last))
       history.violation(key + ": a scan shows it after " + scan_.last);
     if (key < scan.from || (!scan.to.empty() && key >= scan.to))
       history.violation(key + ": a scan shows it outside its range");
     scan_.last = key;
-    scan_.shown.insert(key);
+    scan_.unshown.erase(key);
   }
   if (done.more) {
     (scan.reverse ? scan.to : scan.from) = done.next;
     return begin(std::move(scan), now);
   }
   history.checked_scan();
-  for (const std::string& key : scan_.expected)
-    if (scan_.shown.count(key) == 0)
-      history.stale(key + ": stale: a strict scan of " + scan.keyspace + " does not show it");
+  for (const std::string& key : scan_.unshown) history.saw_no_row(key, scan_.terms);
 }
 
 }  // namespace kv

@@ -76,11 +76,9 @@ class SimClient final : public LoopHandler {
 
  private:
   struct Scan {
-    std::set<std::string> expected;  // Of a strict one, what must be shown.
-    std::set<std::string> shown;
+    std::set<std::string> unshown;  // The keys in its range that are never deleted.
     std::string last;
-    bool strict = false;
-    History::StrictGet terms;
+    History::Read terms;
   };
 
   void begin_something(Instant now);
@@ -114,7 +112,7 @@ class SimClient final : public LoopHandler {
   bool awaits_command_ = false;
   ClientMessage message_;
   std::string key_;
-  History::StrictGet strict_get_;  // n is 0 unless the get is strict.
+  History::Read get_terms_;  // n is 0 if the get is not judged.
   Scan scan_;
   msg::RequestId next_base_ = 1;
   PutId next_put_;

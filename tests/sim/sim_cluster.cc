@@ -535,6 +535,8 @@ Status SimCluster::form() {
   while (!formed() && scheduler_.now() < deadline) run_for(kPoll);
   if (!formed()) return fail(ErrorKind::unavailable, "the first map was not agreed and taken");
   run_for(2s);  // Coordinators take the map and learn who is alive.
+  outages_.begin();
+  history_.set_outages(&outages_);
   return {};
 }
 

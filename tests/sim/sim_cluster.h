@@ -16,6 +16,7 @@
 #include "tests/sim/history.h"
 #include "tests/sim/linear_history.h"
 #include "tests/sim/merge_judge.h"
+#include "tests/sim/outage_log.h"
 #include "tests/sim/purge_judge.h"
 #include "tests/sim/ring_judge.h"
 #include "tests/sim/round_judge.h"
@@ -159,6 +160,7 @@ class SimCluster {
   SimTrace& trace() { return trace_; }
   SimMemberLog& log_of(MemberNumber member) { return logs_.at(member - 1U); }
   History& history() { return history_; }
+  OutageLog& outages() { return outages_; }
   ClockJudge& clock_judge() { return clock_judge_; }
   WaitJudge& wait_judge() { return wait_judge_; }
   LinearHistory& linear_history() { return linear_history_; }
@@ -209,6 +211,7 @@ class SimCluster {
   CostJudge cost_judge_{maps_, history_};
   ClockJudge clock_judge_{history_};
   WaitJudge wait_judge_{history_};
+  OutageLog outages_{*this};
   SimOperator operator_;
   std::vector<std::unique_ptr<SimMember>> members_;
   std::vector<std::unique_ptr<SimMember>> copies_;

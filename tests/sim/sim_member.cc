@@ -37,6 +37,7 @@ void SimMember::kill(DaemonKind kind) {
   if (!runs(kind)) return;
   world_.log.info("killed", {{"member", number()}, {"daemon", to_string(kind)}});
   daemons_[static_cast<size_t>(kind)].reset();
+  if (kind == DaemonKind::node) is_stopping_ = false;
 }
 
 void SimMember::kill_all() {
@@ -55,6 +56,7 @@ void SimMember::stop_cleanly(std::function<void()> stopped) {
     kill_all();
     return stopped();
   }
+  is_stopping_ = true;
   // The answer comes in a turn of the process, which must be over before the process ends.
   SimEnvironment& environment = node->environment();
   node->process().in_turn([this, node, &environment, stopped = std::move(stopped)] {

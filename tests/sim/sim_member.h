@@ -53,6 +53,7 @@ class SimMember {
     is_off_ = true;
   }
   void switch_on() { is_off_ = is_lost_ = false; }
+  bool is_stopping() const { return is_stopping_; }
   bool is_off() const { return is_off_; }
   /// The machine is off, and its operator cannot switch it on.
   void lose_for_good() {
@@ -89,7 +90,7 @@ class SimMember {
   SimMemberOptions options_;
   Random random_;
   double slowness_ = 1;
-  bool is_off_ = false, is_lost_ = false;
+  bool is_off_ = false, is_lost_ = false, is_stopping_ = false;
   std::array<std::unique_ptr<SimDaemon>, kDaemonKinds> daemons_;
 };
 

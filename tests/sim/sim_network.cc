@@ -237,6 +237,23 @@ bool SimNetwork::is_cut(SimHost from, SimHost to) const {
                         dark_.contains(to));
 }
 
+bool SimNetwork::is_impaired(SimHost one, SimHost other) const {
+  // Up to this share, ten probes in a row are practically never lost.
+  constexpr double kHarmlessLoss = 0.1;
+  if (faults_.loss + faults_.straggle > kHarmlessLoss) return true;
+  const auto has_bad_link = [this](SimHost host) {
+    const auto rate = rates_.find(host);
+    const auto link = bad_links_.find(host);
+    return (rate != rates_.end() && rate->second != 0) ||
+           (link != bad_links_.end() &&
+            (link->second.loss > 0 || link->second.frame_bytes_max != SIZE_MAX)) ||
+           std::ranges::any_of(misled_,
+                               [host](const auto& way) { return way.second.first == host; });
+  };
+  return one != other &&
+         (is_cut(one, other) || is_cut(other, one) || has_bad_link(one) || has_bad_link(other));
+}
+
 Duration SimNetwork::distance(SimHost one, SimHost other) const {
   const auto here = centres_.find(one), there = centres_.find(other);
   const bool is_far =

@@ -140,6 +140,8 @@ class SimNetwork {
   /// Cuts the host off from all others until heal_all().
   void darken(SimHost host) { dark_.insert(host); }
   bool is_cut(SimHost from, SimHost to) const;
+  /// Returns true if a fault may keep the two hosts from hearing each other for a second.
+  bool is_impaired(SimHost one, SimHost other) const;
   /// Puts the host into a data centre. A host without one is near to all.
   void place(SimHost host, unsigned centre) { centres_[host] = centre; }
   /// Frames between data centres take so much longer.

@@ -22,6 +22,7 @@
 #include "tests/sim/sim_bank.h"
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_command.h"
+#include "tests/sim/sim_dumper.h"
 #include "tests/sim/sim_watcher.h"
 #include "tests/sim/transaction_faults.h"
 
@@ -36,6 +37,7 @@ constexpr Duration kPassingFaultMax = 13s;
 constexpr SimHost kFirstClientHost = 200'000;
 constexpr SimHost kFirstWatcherHost = 300'000;
 constexpr SimHost kBackupHost = 400'000;
+constexpr SimHost kDumperHost = 450'000;
 constexpr SimHost kFirstCommandHost = 600'000;
 
 const SimWorld& world_for(const SimRunOptions& options) {
@@ -84,6 +86,8 @@ class SimRun {
   void try_watches();
   void begin_backups();
   void finish_backups();
+  void check_dump(const SimDumper::Dump& dump);
+  void finish_dumps();
 
   const SimRunOptions options_;
   const SimWorld& world_;
@@ -98,6 +102,8 @@ class SimRun {
   std::vector<std::unique_ptr<SimWatcher>> watchers_;
   std::vector<std::unique_ptr<SimTeller>> tellers_;
   std::unique_ptr<SimBackup> backup_;
+  std::unique_ptr<SimDumper> dumper_;
+  CentreChecker centre_checker_{cluster_};
   std::unique_ptr<RedisScenario> redis_;
   std::vector<std::unique_ptr<SimCommand>> commands_;
   std::optional<OperatorChores> chores_;
@@ -125,6 +131,7 @@ SimClusterOptions SimRun::cluster_options() {
   options.transactions = world_.transactions;
   options.has_slow_processors = world_.tries_overload;
   options.full_reserve = options.long_walks = world_.tries_impairment;
+  options.full_reserve |= world_.disks_stay_full;
   options.hasty_purges = world_.hasty_purges;
   options.all_purge = world_.all_purge;
   options.lone = world_.lone;
@@ -441,6 +448,24 @@ void SimRun::finish_backups() {
   cluster_.run_for(5s);
 }
 
+void SimRun::check_dump(const SimDumper::Dump& dump) {
+  const Keyspace& keyspace = *dump.keyspace;
+  History& history = cluster_.history();
+  history.saw_backup(keyspace.name, keyspace.w, dump.began, dump.rows);
+  centre_checker_.saw_backup(keyspace, dump.began, dump.rows);
+  for (std::string& what : cluster_.linear_history().unsaved(keyspace.name, dump.began, dump.rows))
+    history.stale(std::move(what));
+}
+
+/// In a healed cluster, a dump must be complete.
+void SimRun::finish_dumps() {
+  const auto checked = [this] { return cluster_.history().figures().backups_checked; };
+  const uint64_t before = checked();
+  for (int i = 0; i < 600 && checked() == before; ++i) cluster_.run_for(100ms);
+  if (checked() == before) cluster_.history().stale("no dump is complete");
+  dumper_->finish();
+}
+
 SimRunResult SimRun::run() {
   if (const Status formed = cluster_.form(); !formed) {
     cluster_.history().violation("the cluster did not form: " + formed.error().what);
@@ -450,6 +475,10 @@ SimRunResult SimRun::run() {
   if (world_.has_chores) chores_.emplace(cluster_, world_.keyspace, random_.next());
   if (world_.watched) make_watchers();
   if (world_.backed_up) begin_backups();
+  if (world_.dumped || options_.dumps)
+    dumper_ =
+        std::make_unique<SimDumper>(cluster_, kDumperHost, random_.next(),
+                                    [this](const SimDumper::Dump& dump) { check_dump(dump); });
   if (world_.has_gateways)
     redis_ = std::make_unique<RedisScenario>(
         cluster_, RedisScenario::Options{random_.next(), world_.cache_share, options_.faults});
@@ -465,7 +494,8 @@ SimRunResult SimRun::run() {
   } else if (options_.faults && world_.goes_dark) {
     run_darkness();
   } else if (world_.has_centres) {
-    run_centres(cluster_, {random_.next(), options_.time, options_.faults, options_.stop});
+    run_centres(cluster_, centre_checker_,
+                {random_.next(), options_.time, options_.faults, options_.stop});
     if (options_.stop && !cluster_.history().violations().empty()) return result();
   } else {
     if (!run_faults()) return result();
@@ -477,6 +507,7 @@ SimRunResult SimRun::run() {
   if (backup_) finish_backups();
   if (redis_) redis_->finish();
   if (chores_) chores_->finish();
+  if (dumper_) finish_dumps();
   if (settle() && world_.watched) {
     check_mirrors();
     try_watches();

@@ -16,6 +16,7 @@ struct SimRunOptions {
   Duration time = 60s;  ///< Of faults and clients.
   bool moves = false;   ///< Members come and go, whatever the world.
   bool routes = false;  ///< Clients learn the ring.
+  bool dumps = false;   ///< All keyspaces are dumped, whatever the world.
   bool faults = true;
   bool draws_thresholds = true;  ///< If not, they have the values of production.
   bool trace = false;

@@ -573,6 +573,33 @@ SimWorld restarts() {
   return world;
 }
 
+/// Several disks are full at once, while other members are down. A full replica answers reads, so
+/// no hint may count in its place.
+SimWorld full_disks() {
+  SimWorld world{.name = "full_disks"};
+  world.faults = "full_disk,member_kill";
+  world.strike_pause_max = 2s;
+  world.disks_stay_full = world.dumped = world.registers = true;
+  world.members_min = 5;
+  world.keyspace = "default";
+  world.deletes = 0.3;
+  return world;
+}
+
+/// Dumps run while fallbacks hold acknowledged writes, and while they hand them off.
+SimWorld hinted_dumps() {
+  SimWorld world{.name = "hinted_dumps"};
+  world.faults = "partition,member_kill,daemon_kill,stall";
+  world.strike_pause_max = 3s;
+  world.dumped = world.registers = true;
+  world.members_min = 5;
+  world.keys_min = 20;
+  world.keys_max = 60;
+  world.keyspace = "default";
+  world.overrides = 0;
+  return world;
+}
+
 /// A host or a data centre goes dark. The others' coordinators may wait for it only at first.
 SimWorld dark() {
   SimWorld world{.name = "dark"};
@@ -972,7 +999,9 @@ const std::vector<SimWorld>& worlds() {
                                             old_clients(),
                                             late_puts(),
                                             impairments(),
-                                            restarts()};
+                                            restarts(),
+                                            full_disks(),
+                                            hinted_dumps()};
   return all;
 }
 

@@ -46,6 +46,8 @@ struct SimWorld {
   bool grouped = false;          ///< In each keyspace the first ten keys are a key group.
   bool watched = false;          ///< Watchers mirror each keyspace (sim_watcher.h).
   bool backed_up = false;        ///< Backups are made beside a bank in `cp` (sim_backup.h).
+  bool dumped = false;           ///< All keyspaces are dumped again and again (sim_dumper.h).
+  bool disks_stay_full = false;  ///< The fault `full_disk` lasts for seconds, without a restart.
   bool has_gateways = false;     ///< Clients use kv-redis on `cp` (redis_scenario.h).
   double cache_share = 0;        ///< The share of seeds in which that database is a cache.
   bool last_write_wins = false;  ///< The ap keyspaces are lww keyspaces.
