@@ -67,8 +67,8 @@ A keyspace cannot be saved at all if some partition has no readable replica, or 
 *kv-backup* then saves the others, records what the backup lacks, and exits with the code of the failure. If it can read none, it
 makes no backup. A keyspace that is dropped meanwhile or left out by an option is also recorded as lacking, but is not a failure.
 
-A coordinator of version 0.6.0 or earlier cannot check that a backup is complete. *kv-backup* then warns, but does not mark the
-backup. Those versions cannot read a backup that is marked as lacking writes.
+A coordinator of version 0.6.0 or earlier cannot check that a backup is complete. *kv-backup* then warns and exits 0, and marks an
+ap keyspace as _unchecked_. Such a copy displaces no complete one. Those versions cannot read a backup that is marked as lacking writes.
 
 # CHOOSING A BACKUP
 

@@ -302,7 +302,8 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 ## Lost replicas
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
-  had are gone.
+  had are gone. A backup cannot tell that a fallback has lost hints with its disk.
+- At the limit of siblings, equal values become one sibling. A delete whose context covers that one removes them all.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
   losses. The same is true once a majority of a cp key's replicas is declared dead. Accepting covers only the loss that was shown.
 

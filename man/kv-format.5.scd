@@ -458,6 +458,7 @@ file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
                       HASH is its last block's checksum, which covers the whole file
 transactions NAME S   since 0.5.0, if it has transactions; S is whole or torn
 incomplete NAME       since 0.7.0, if it may lack acknowledged writes
+unchecked NAME        since 0.7.0, if a coordinator of 0.6.0 could not check that
 lacks NAME REASON     failed, dropped, excluded or unselected
 check HASH            hash(all bytes before this line)
 ```

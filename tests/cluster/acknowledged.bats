@@ -56,6 +56,16 @@ saved_keys() {
   done
 }
 
+@test "kv-backup --sloppy saves what one of three members has, and marks it" {
+  start_cluster 3 --partitions 4
+  kv-put --w 3 k v
+  kv-cluster kill 2
+  kv-cluster kill 3
+  assert_exit 0 kv-backup --sloppy --timeout 1s backups
+  assert_equal "$(saved_keys backups)" 1
+  assert_exit 1 kv-backup --verify backups
+}
+
 @test "a data centre without replicas refuses scans, watches and prefix deletes, but can dump" {
   start_cluster 2 --dc 2 --partitions 4
   kv-keyspace create app --placement dc1=1 --r local-quorum --w local-quorum

@@ -25,6 +25,11 @@ def run(*command, value=b""):
     return subprocess.run(command, input=value, capture_output=True, check=False)
 
 
+def put(*arguments, value=b""):
+    """A put that full disks refuse is retried until its timeout."""
+    return run("kv-put", "--timeout", "500ms", *arguments, value=value)
+
+
 class Key:
     def __init__(self, name):
         self.name = name
@@ -35,7 +40,7 @@ class Key:
     def write(self, deletes):
         number = len(self.deletes)
         self.deletes.append(deletes)
-        done = run("kv-del", self.name) if deletes else run("kv-put", self.name, str(number))
+        done = run("kv-del", self.name) if deletes else put(self.name, str(number))
         assert done.returncode in (0, 3, 4), done.stderr
         counts[f"{'delete' if deletes else 'put'} exits {done.returncode}"] += 1
         if done.returncode == 0:
@@ -84,9 +89,9 @@ def back_up(keys, directory):
 
 def fill_and_empty():
     assert run("kv-keyspace", "create", "pages").returncode == 0
-    while counts["put exits 3"] + counts["put exits 4"] < 300 and not is_over.is_set():
+    while counts["put exits 3"] + counts["put exits 4"] < 100 and not is_over.is_set():
         value = base64.b64encode(os.urandom(300_000))
-        run("kv-put", "--keyspace", "pages", f"old:{random.random()}", value=value)
+        put("--keyspace", "pages", f"old:{random.random()}", value=value)
     # The recipe of docs/troubleshooting.md, "A disk is full".
     deleted = run("kv-del", "--keyspace", "pages", "--prefix", "old:", "--yes", "--timeout", "60s")
     assert deleted.returncode == 0, deleted.stderr

@@ -31,7 +31,7 @@ Report backup_report(const Backup& backup) {
   Report keyspaces = Report::array(), lacks = Report::array();
   for (const auto& [name, saved] : backup.saved) {
     Report keyspace = Report::object().set("name", name).set("keys", saved.keys);
-    keyspace.set("complete", !saved.is_incomplete());
+    keyspace.set("complete", saved.is_known_complete());
     if (backup.may_be_torn(name) || saved.transactions == SavedTransactions::whole)
       keyspace.set("whole_transactions", !backup.may_be_torn(name));
     keyspaces.append(std::move(keyspace));
@@ -56,6 +56,8 @@ std::vector<std::string> backup_row(const ListedBackup& listed) {
   for (const auto& [name, saved] : backup.saved) {
     if (saved.may_lack_writes)
       lacks.append(lacks.empty() ? "" : ",").append(name).append(":incomplete");
+    if (saved.is_unchecked)
+      lacks.append(lacks.empty() ? "" : ",").append(name).append(":unchecked");
     if (saved.transactions == SavedTransactions::torn)
       lacks.append(lacks.empty() ? "" : ",").append(name).append(":whole-transactions");
   }
@@ -92,8 +94,8 @@ Result<MadeBackup> verify_backup(const BackupOptions& options, const Messages& m
   ExitCode code = ExitCode::done;
   for (const auto& [name, saved] : backup.saved) {
     KV_TRY(ChainVerifier().verify(backup, name));
-    const bool is_whole = !saved.may_lack_writes && !backup.may_be_torn(name);
-    if (saved.is_incomplete() || (!is_whole && options.needs_whole_transactions))
+    const bool is_whole = saved.is_known_complete() && !backup.may_be_torn(name);
+    if (saved.is_incomplete() || (backup.may_be_torn(name) && options.needs_whole_transactions))
       code = ExitCode::no;
     if (!options.quiet)
       messages.say("keyspace " + name + (is_whole ? " is whole" : " is undamaged") + ", with " +

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/contains.h"
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
@@ -21,6 +22,9 @@ struct BackupOptions {
   LiveScanOptions scan;  ///< With --r and --sloppy.
 
   bool chooses_keyspaces() const { return !keyspaces.empty() || !excluded.empty(); }
+  bool is_chosen(const std::string& keyspace) const {
+    return keyspaces.empty() ? !contains(excluded, keyspace) : contains(keyspaces, keyspace);
+  }
 };
 
 ExitCode run_backup(const BackupOptions& options, const ClientFlags& flags,

@@ -58,6 +58,8 @@ bool parse_manifest_line(const std::string& line, Backup* backup, uint64_t* map_
         word == "whole" ? SavedTransactions::whole : SavedTransactions::torn;
   } else if (label == "incomplete" && words >> name) {
     backup->saved[name].may_lack_writes = true;
+  } else if (label == "unchecked" && words >> name) {
+    backup->saved[name].is_unchecked = true;
   } else if (label == "lacks" && words >> name >> word) {
     const auto* known = std::ranges::find(kOmissionNames, word);
     if (known == kOmissionNames.end()) return false;
@@ -91,6 +93,9 @@ void warn_if_incomplete(const Backup& backup, const Messages& messages,
     if (saved.may_lack_writes)
       messages.say("warning: keyspace " + name + " in " + backup.path +
                    " is incomplete: it may lack writes of members that could not be read");
+    if (saved.is_unchecked)
+      messages.say("warning: keyspace " + name + " in " + backup.path +
+                   " may lack hints: it was read through a coordinator of an earlier release");
     if (!backup.may_be_torn(name)) continue;
     messages.say("warning: keyspace " + name + " in " + backup.path +
                  " may contain only a part of some transactions" +
@@ -139,8 +144,10 @@ std::string manifest_text(const Backup& backup, BytesView map_bytes) {
     if (saved.transactions != SavedTransactions::unrecorded)
       text << "transactions " << name
            << (saved.transactions == SavedTransactions::whole ? " whole\n" : " torn\n");
-  for (const auto& [name, saved] : backup.saved)
+  for (const auto& [name, saved] : backup.saved) {
     if (saved.may_lack_writes) text << "incomplete " << name << '\n';
+    if (saved.is_unchecked) text << "unchecked " << name << '\n';
+  }
   for (const auto& [name, why] : backup.omitted)
     text << "lacks " << name << ' ' << to_string(why) << '\n';
   return text.str() + check_line(text.str());

@@ -22,7 +22,8 @@ bool is_replaced(const std::string& keyspace, bool is_incomplete,
   uint64_t copies = 0, since_drop = 0, exclusions = 0;
   for (const auto& [backup, sound] : newer) {
     const auto omitted = backup->omitted.find(keyspace);
-    if (sound.contains(keyspace) && (is_incomplete || !backup->saved.at(keyspace).is_incomplete()))
+    if (sound.contains(keyspace) &&
+        (is_incomplete || backup->saved.at(keyspace).is_known_complete()))
       ++copies;
     since_drop += backup->map.keyspace(keyspace) == nullptr ? 1 : 0;
     exclusions += omitted != backup->omitted.end() && omitted->second == Omission::excluded ? 1 : 0;
@@ -59,7 +60,7 @@ std::vector<std::string> surplus_backups(const std::vector<ListedBackup>& all,
     const Backup& backup = *listed.backup;
     if (backup.map.cluster != map.cluster) continue;
     if (whole >= count && std::ranges::all_of(backup.saved, [&](const auto& each) {
-          return is_replaced(each.first, each.second.is_incomplete(), kept, count);
+          return is_replaced(each.first, !each.second.is_known_complete(), kept, count);
         })) {
       surplus.insert(surplus.begin(), backup.path);
       continue;

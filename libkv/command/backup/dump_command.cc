@@ -74,7 +74,7 @@ Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags
   warn_if_incomplete(backup, messages, keyspace);
   KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
   return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path,
-                      backup.read_lock, backup.saved.at(keyspace).may_lack_writes};
+                      backup.read_lock, backup.saved.at(keyspace).is_incomplete()};
 }
 
 Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,

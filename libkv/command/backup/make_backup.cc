@@ -36,8 +36,9 @@ class BackupRun {
 
   Result<MadeBackup> run(const ClusterMap& map) {
     Status written = write_backup(map);
-    if (!written && written.error().kind == ErrorKind::no_space && options_.keep) {
-      // A successful run would remove these, too. One whole backup stays in any case.
+    if (!written && written.error().kind == ErrorKind::no_space && options_.keep &&
+        can_be_complete(map)) {
+      // A complete run would remove these, too. One whole backup stays in any case.
       KV_ASSIGN(const size_t removed,
                 remove_surplus(map, std::max<uint64_t>(*options_.keep - 1, 1), true));
       if (removed > 0) written = write_backup(map);
@@ -73,6 +74,16 @@ class BackupRun {
 
   void inform(const std::string& text) const {
     if (!options_.quiet) messages_.say(text);
+  }
+
+  /// Reads the first page of each chosen keyspace, which involves all of its partitions.
+  bool can_be_complete(const ClusterMap& map) {
+    return std::ranges::all_of(map.keyspaces, [this](const Keyspace& keyspace) {
+      if (!options_.is_chosen(keyspace.name)) return true;
+      session_.use_keyspace(keyspace.name);
+      LiveKeys keys(session_, {.shows_progress = false});
+      return keys.next().has_value();
+    });
   }
 
   Result<size_t> remove_surplus(const ClusterMap& map, uint64_t count, bool disk_is_full) {
@@ -181,8 +192,8 @@ class BackupRun {
     saved.files.back() = file.checksum;
     saved.may_lack_writes = !file.gap.empty();
     if (saved.may_lack_writes) gaps_[name] = file.gap;
-    if (file.is_unchecked && keyspace.kind == KeyspaceKind::ap)
-      warn_of_unchecked_scan(name, messages_);
+    saved.is_unchecked = file.is_unchecked && keyspace.kind == KeyspaceKind::ap;
+    if (saved.is_unchecked) warn_of_unchecked_scan(name, messages_);
     inform(file.summary);
     if (keyspace.may_have_intents()) saved.transactions = SavedTransactions::whole;
     return file.why_torn.empty() ? Status() : note_torn(name, file.why_torn);
@@ -241,10 +252,7 @@ Result<MadeBackup> make_backup(Session& session, const BackupOptions& options,
   for (const std::string& name : options.excluded)
     if (held.map.keyspace(name) == nullptr && !options.quiet)
       messages.say("--exclude " + printable(name) + ": there is no such keyspace");
-  const auto is_chosen = [&options](const Keyspace& each) {
-    return options.keyspaces.empty() ? !contains(options.excluded, each.name)
-                                     : contains(options.keyspaces, each.name);
-  };
+  const auto is_chosen = [&options](const Keyspace& each) { return options.is_chosen(each.name); };
   if (options.chooses_keyspaces() && std::ranges::none_of(held.map.keyspaces, is_chosen))
     return fail(ErrorKind::invalid, "no backup was made: the options leave no keyspace to save");
   ::umask(S_IRWXG | S_IRWXO);

@@ -80,14 +80,14 @@ MergedScan::AskedPage MergedScan::ask(size_t stream, msg::ClientScan request) {
     // A get for an outlined value would need the keyspace's R.
     request.outlined = false;
   }
-  const msg::Coverage coverage = request.coverage;
-  return {stream, coverage, PendingPage(session_, std::move(request))};
+  const bool has_own_quorum = request.r != 0;
+  return {stream, has_own_quorum, PendingPage(session_, std::move(request))};
 }
 
 /// Returns true if the page has failed, and is to be asked for again with a lower quorum.
 bool MergedScan::lowers_quorum(const AskedPage& asked, const msg::ScanDone& done) {
-  const bool lowers = options_.reads_what_is_left && done.answer == Answer::unavailable &&
-                      asked.coverage == msg::Coverage::complete;
+  const bool lowers =
+      options_.reads_what_is_left && done.answer == Answer::unavailable && !asked.has_own_quorum;
   has_lowered_quorum_ |= lowers;
   return lowers;
 }
@@ -99,8 +99,9 @@ void MergedScan::note_coverage(const msg::ScanDone& done) {
     gap_ = done.detail;
   } else if (done.doubtful > 0) {
     gap_ = "some replicas have lost data, or have transactions that cannot be settled";
-  } else if (done.coverage == msg::Coverage::unchecked && has_lowered_quorum_) {
-    gap_ = "too few replicas answered";
+  } else if (done.coverage == msg::Coverage::unchecked &&
+             (has_lowered_quorum_ || whole_.request().coverage == msg::Coverage::incomplete)) {
+    gap_ = "too few replicas may have answered";
   }
 }
 

@@ -75,7 +75,7 @@ class MergedScan {
 
   struct AskedPage {
     size_t stream = 0;
-    msg::Coverage coverage = msg::Coverage::unchecked;
+    bool has_own_quorum = false;
     PendingPage page;
   };
 

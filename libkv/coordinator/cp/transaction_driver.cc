@@ -182,6 +182,7 @@ void TransactionDriver::continue_hold(StepActions* actions) {
   phase_ = Phase::locking_others;
   std::vector<size_t> all = other_keys();
   all.push_back(primary_);
+  share_old_bytes();
   lock(std::move(all), actions);
 }
 
@@ -199,10 +200,8 @@ void TransactionDriver::begin_attempt(StepActions* actions) {
     intent_.primary = key(primary_);
   }
   if (intent_.attempt.number == 0 || !KV_PLANTED(txn_send_locks_again)) ++intent_.attempt.number;
-  const uint64_t known = old_bytes();
-  const uint64_t spare = (limits::locked_bytes_for(bytes_max_) - known) / shares_.size() + 1;
-  for (size_t i = 0; i < shares_.size(); ++i) shares_[i] = old_bytes_[i] + spare;
-  const Duration for_old = std::max(old_values_patience_, patience_for(known));
+  share_old_bytes();
+  const Duration for_old = std::max(old_values_patience_, patience_for(old_bytes()));
   intent_.patience += for_old - std::exchange(old_values_patience_, for_old);
   std::vector<size_t> others = other_keys();
   held_ = intent_at_primary();
@@ -213,6 +212,12 @@ void TransactionDriver::begin_attempt(StepActions* actions) {
   phase_ = Phase::locking_others;
   others.push_back(primary_);
   lock(std::move(others), actions);
+}
+
+/// Gives each key the size of its old value, as far as it is known, and an even share of the rest.
+void TransactionDriver::share_old_bytes() {
+  const uint64_t spare = (limits::locked_bytes_for(bytes_max_) - old_bytes()) / shares_.size() + 1;
+  for (size_t i = 0; i < shares_.size(); ++i) shares_[i] = old_bytes_[i] + spare;
 }
 
 void TransactionDriver::lock(std::vector<size_t> indices, StepActions* actions) {

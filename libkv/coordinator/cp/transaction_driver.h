@@ -83,6 +83,7 @@ class TransactionDriver {
   void continue_hold(StepActions* actions);
   SharedIntent intent_at_primary() const;
   bool has_seen_half_of_an_expiry() const;
+  void share_old_bytes();
   void lock(std::vector<size_t> indices, StepActions* actions);
   std::vector<size_t> other_keys() const;
   void on_locks(const StepAnswers& answers, const Moment& at, StepActions* actions);

@@ -153,20 +153,21 @@ void PutSpread::refuse(Copy& copy, Answer answer, Epoch epoch, const Step& step)
   // After these two refusals the put is sent anew, and the replica will take it.
   if (!copy.hint && !newer_map && answer != Answer::stale_round) note_refusal(copy, answer);
   const auto index = static_cast<size_t>(&copy - copies_.data());
-  if (hint_elsewhere(index, step)) {
-    if (!copies_[index].hint) quorum_.rule_out(copies_[index].member);
-    copies_[index].closed = true;
-    copies_[index].due.reset();
+  const bool is_busy = answer == Answer::busy || answer == Answer::late;
+  const bool may_pass = is_busy || answer == Answer::no_map || answer == Answer::unavailable;
+  const bool may_retry = may_pass && !replied_ && copy.sends < terms_.sends_max;
+  // Gets still count a busy replica, so its hint cannot take its place.
+  const bool is_needed = is_busy && !copy.hint && !copy.stops;
+  const bool is_hinted = hint_elsewhere(index, step);
+  Copy& refused = copies_[index];  // A new hint may have moved it.
+  if (may_retry && (!is_hinted || is_needed)) {
+    refused.due = step.now() + patience_with(refused.member, step) / 4;
     return;
   }
-  const bool may_pass = answer == Answer::busy || answer == Answer::late ||
-                        answer == Answer::no_map || answer == Answer::unavailable;
-  if (may_pass && !replied_ && copy.sends < terms_.sends_max) {
-    copy.due = step.now() + patience_with(copy.member, step) / 4;
-    return;
-  }
-  if (!copy.hint) quorum_.rule_out(copy.member);
-  close(index, step);
+  if (!refused.hint) quorum_.rule_out(refused.member);
+  if (!is_hinted) return close(index, step);
+  refused.closed = true;
+  refused.due.reset();
 }
 
 bool PutSpread::hint_is_under_way(size_t slot) const {

@@ -41,11 +41,9 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
       add(request, Space::own, partition, sources);
     if (core_.partitions.hint_tally.may_hold(partition))
       add(request, Space::hint, partition, sources);
-    if (request.hints_only) continue;
-    if (standing.filling || core_.partitions.in_doubt ||
-        (standing.slot && core_.partitions.lacks_keys(request.keyspace, partition))) {
-      refilling->push_back(id);
-    }
+    const bool lacks_own = standing.filling || (standing.slot && core_.partitions.lacks_keys(
+                                                                     request.keyspace, partition));
+    if (core_.partitions.in_doubt || (lacks_own && !request.hints_only)) refilling->push_back(id);
   }
   return Answer::ok;
 }
