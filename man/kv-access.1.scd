@@ -128,7 +128,8 @@ web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
 
 # BUGS
 
-If the network is split, coordinators that have not received the new cluster map accept a removed client until the split ends.
+A member that was cut off, paused or stopped during a change goes by the old rights until it hears from another member. *alter* and
+*remove* name such members.
 
 # SEE ALSO
 

@@ -129,7 +129,7 @@ ReadWritePaths=/srv/backups/kv
 	0.4.0 has saved.
 
 ; include r
-	An incomplete backup then exits 0 with a warning, and is still marked.
+	It never reads fewer. An incomplete backup then exits 0 with a warning, and is still marked.
 
 *--sloppy*
 	Also count fallbacks and refilling replicas towards R. As with *--r*, an incomplete backup exits 0.

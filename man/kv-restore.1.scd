@@ -28,7 +28,7 @@ Only keys that differ are written. After an interruption or failure, repeat the 
 not stop the others; the first ten are named on stderr.
 
 A restore is not atomic, and can overwrite or delete a concurrent write. If the saved key has siblings, such a write becomes
-another sibling. An lww keyspace keeps only one sibling, and a cp keyspace refuses the key. Transactions are whole once all keys
+another sibling. An lww keyspace keeps only the last sibling in byte order, and a cp keyspace refuses the key. Transactions are whole once all keys
 are restored into an empty keyspace, or with *--exact*, unless *kv-restore* warns that the backup has not kept them whole.
 
 *kv-restore* warns if a dump, or a keyspace in a backup, is marked as incomplete (*kv-backup*(1)).
@@ -153,7 +153,7 @@ only after a failure, and counts only the keys that differed.
 ; include exit-order
 
 *0*
-	The restore is complete.
+	All that the input has was restored. A warning says if the input was marked as incomplete; *kv-backup --verify* tests for that.
 
 *1*
 	The backup lacks a keyspace that *kv-backup* could not read; restore it from an earlier backup with *--keyspace*. Everything

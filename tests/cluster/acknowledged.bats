@@ -59,9 +59,10 @@ saved_keys() {
 @test "kv-backup --sloppy saves what one of three members has, and marks it" {
   start_cluster 3 --partitions 4
   kv-put --w 3 k v
+  kv-keyspace create bank --kind cp --transactions
   kv-cluster kill 2
   kv-cluster kill 3
-  assert_exit 0 kv-backup --sloppy --timeout 1s backups
+  assert_exit 0 timeout 50 kv-backup --sloppy --timeout 1s backups
   assert_equal "$(saved_keys backups)" 1
   assert_exit 1 kv-backup --verify backups
 }

@@ -12,6 +12,7 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/cluster_status.h"
 #include "libkv/command/text_table.h"
 #include "libkv/ring/map_change.h"
 
@@ -225,6 +226,15 @@ Result<ExitCode> add_with_given_key(Session& session, const HeldMap& held,
   return ExitCode::done;
 }
 
+Status check_rights_are_gone(const MapChanged& changed, const std::string& done,
+                             const Messages& messages) {
+  KV_TRY(check_is_enforced(changed.confirmations, done));
+  if (!changed.confirmations.missing.empty())
+    messages.say("warning: no answer from member " + listed(changed.confirmations.missing) +
+                 ", which goes by the old rights until it hears from another member");
+  return {};
+}
+
 Result<ExitCode> alter_client(Session& session, const AccessOptions& options,
                               const Messages& messages) {
   std::optional<ClientRole> role;
@@ -241,7 +251,7 @@ Result<ExitCode> alter_client(Session& session, const AccessOptions& options,
             change_map(session, held, messages, [&](const ClusterMap& map) {
               return with_altered_client(map, name, role, keyspaces);
             }));
-  KV_TRY(check_is_enforced(changed.confirmations, "client " + name + " is altered"));
+  KV_TRY(check_rights_are_gone(changed, "client " + name + " is altered", messages));
   return ExitCode::done;
 }
 
@@ -255,7 +265,7 @@ Result<ExitCode> remove_client(Session& session, const std::string& name,
               if (const ClientAccess* client = client_named(map, name)) key = client->key;
               return without_client(map, name);
             }));
-  KV_TRY(check_is_enforced(changed.confirmations, "the key is revoked"));
+  KV_TRY(check_rights_are_gone(changed, "the key is revoked", messages));
   const Result<ClusterMap> agreed =
       ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
           .front()

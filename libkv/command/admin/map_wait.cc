@@ -171,7 +171,8 @@ Status check_is_enforced(const Confirmations& confirmations, const std::string& 
   if (confirmations.behind.empty()) return {};
   return fail(ErrorKind::unknown, done + ", but the coordinator of member " +
                                       listed(confirmations.behind) +
-                                      " does not enforce that yet: stop it, or see kv-status");
+                                      " has not confirmed that, as it lacks the new cluster map: "
+                                      "start that member's kv-gossip, or stop the coordinator");
 }
 
 Report view_of(const ClusterMap& map) {

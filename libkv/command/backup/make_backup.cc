@@ -204,7 +204,8 @@ class BackupRun {
     if (options_.needs_whole_transactions)
       return fail(ErrorKind::unavailable, "its transactions cannot be kept whole, because " + why);
     backup_.saved.at(name).transactions = SavedTransactions::torn;
-    gaps_.try_emplace(name, "it may contain only a part of some transactions, because " + why);
+    gaps_[name] += std::string(gaps_[name].empty() ? "" : "; ") +
+                   "it may contain only a part of some transactions, because " + why;
     return {};
   }
 

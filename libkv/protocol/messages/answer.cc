@@ -63,7 +63,7 @@ std::string in_words(Answer answer) {
     case Answer::not_replica:
       return "it holds no copy of this key";
     case Answer::too_many_siblings:
-      return "too many siblings";
+      return "too many siblings: reconcile the key with kv-merge";
     case Answer::late:
       return "the time was over before it began";
     case Answer::wrong_cluster:
