@@ -15,7 +15,9 @@ A cluster needs a shared key, and one command on each host: *kv-setup*(8) under 
 |  _/usr/share/doc/kv/applications.md_
 :  the gateways for HTTP and Redis clients
 |  _/usr/share/doc/kv/operations.md_
-:  monitoring, more and fewer members, upgrades and keys
+:  monitoring, more and fewer members, and keys
+|  _/usr/share/doc/kv/upgrading.md_
+:  upgrades, the way back, and what each release asks of its users
 |  _/usr/share/doc/kv/backups.md_
 :  backups and restores
 |  _/usr/share/doc/kv/troubleshooting.md_
