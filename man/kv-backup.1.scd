@@ -31,17 +31,17 @@ _client.routing_ is false. It uses up to about 250 MiB of memory in a cluster of
 
 ## Transactions
 
-A backup contains each transaction wholly or not at all. For that, *kv-backup* rereads the keys that transactions have touched
-during its scan, which needs disk space for a second copy of the keyspace's file. A minority of a partition's replicas may be
-down or restart meanwhile.
+In every cp keyspace, a backup contains each transaction wholly or not at all. For that, *kv-backup* rereads the keys that
+transactions have touched during its scan, which needs disk space for a second copy of the keyspace's file. A minority of a
+partition's replicas may be down or restart meanwhile.
 
 To catch up, it delays new transactions of the keyspace, usually for some tens of milliseconds. None of them fails, and other
 requests continue. A pause ends after 500 ms, also if *kv-backup* is killed, and takes at most a third of a transaction's
 timeout. All pauses together take at most a tenth of the time.
 
-Transactions cannot be kept whole if the coordinator or most replicas of a partition run a version before 0.5.0, or if
-*kv-backup* has not caught up after a minute plus three times the duration of its scan. The keyspace is then incomplete (see
-below). The commands that read a backup also warn of transactions that 0.4.0 has saved.
+Transactions cannot be kept whole if *kv-backup* has not caught up after a minute plus three times the duration of its scan. The
+keyspace is then incomplete (see below). The commands that read a backup also warn if it has transactions, but is too old to record
+whether they are whole (_/usr/share/doc/kv/upgrading.md_).
 
 ## Incremental backups
 
@@ -55,7 +55,7 @@ disk.
 A keyspace is saved in full the first time, after 60 incremental backups, or when their changes together exceed both the last
 full dump and 64 KiB. It is also saved in full, with a warning, if the earlier files are damaged or cannot be linked.
 
-An incremental backup has no _NAME.dump_ files; use *kv-dump --from*. Version 0.3.0 reads only full backups of all keyspaces.
+An incremental backup has no _NAME.dump_ files; use *kv-dump --from*.
 
 ## Incomplete and missing keyspaces
 
@@ -67,8 +67,8 @@ A keyspace cannot be saved at all if some partition has no readable replica, or 
 *kv-backup* then saves the others, records what the backup lacks, and exits with the code of the failure. If it can read none, it
 makes no backup. A keyspace that is dropped meanwhile or left out by an option is also recorded as lacking, but is not a failure.
 
-A coordinator of version 0.6.0 or earlier cannot check that a backup is complete. *kv-backup* then warns and exits 0, and marks an
-ap keyspace as _unchecked_. Such a copy displaces no complete one. Those versions cannot read a backup that is marked as lacking writes.
+During an upgrade, a coordinator may be unable to check that a backup is complete. *kv-backup* then warns and exits 0, and marks an
+ap keyspace as _unchecked_. Such a copy displaces no complete one.
 
 # CHOOSING A BACKUP
 
@@ -83,7 +83,7 @@ one backup:
 
 - The directory has backups of several clusters. Use a new directory after a cluster was recreated, or got a new id from
   *kv-recover*(1).
-- The order is uncertain, as when the numbers and times of backups of version 0.3.0 disagree.
+- The order is uncertain, as when the numbers and times of backups without a rank (*kv-format*(5)) disagree.
 - The newest backup lacks the requested keyspace, because it could not be read or was dropped. The message names the last
   backup that has it.
 - All keyspaces are to be restored, but the newest backup was made with *--keyspace*, and an earlier one has others.
@@ -125,8 +125,8 @@ ReadWritePaths=/srv/backups/kv
 	Leave this keyspace out. The option may be repeated.
 
 *--whole-transactions*
-	Do not save a keyspace whose transactions cannot be kept whole (exit 3). With *--verify*, also exit 1 for transactions that
-	0.4.0 has saved.
+	Do not save a keyspace whose transactions cannot be kept whole (exit 3). With *--verify*, also exit 1 if the backup has
+	transactions, but is too old to record whether they are whole.
 
 ; include r
 	It never reads fewer. An incomplete backup then exits 0 with a warning, and is still marked.
@@ -147,8 +147,8 @@ ReadWritePaths=/srv/backups/kv
 
 *--json*
 	Print an object with _path_, _time_ (the start), _cluster_ (the id), _clients_ (their number), _incremental_, _new\_bytes_,
-	and the arrays _keyspaces_ and _lacks_. An entry of _keyspaces_ has _name_, _keys_, the boolean _complete_ and, with
-	transactions, the boolean _whole\_transactions_. An entry of _lacks_ has _name_ and _reason_. With *--list*, print an array of
+	and the arrays _keyspaces_ and _lacks_. An entry of _keyspaces_ has _name_, _keys_, the boolean _complete_ and, for a
+	cp keyspace, the boolean _whole\_transactions_. An entry of _lacks_ has _name_ and _reason_. With *--list*, print an array of
 	these objects; that of an unreadable backup has only _path_ and _error_.
 
 ; include endpoint

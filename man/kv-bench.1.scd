@@ -43,7 +43,7 @@ The workloads *a* to *f* are YCSB's, with zipfian keys (0.99) except in *d*. The
 |  *get*
 :  Reads.
 |  *pair*
-:  Transactions that update two records. The keyspace needs *--transactions*.
+:  Transactions that update two records. The keyspace must be cp.
 |  *transfer*
 :  A snapshot of two records, then a transaction that swaps their values. It is retried after a conflict.
 |  *change*

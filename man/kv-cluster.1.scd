@@ -73,8 +73,7 @@ four. In place of _M_, the word *redis* or *http* names that gateway for *kill*,
 	these two options. If only the second one exists, the commands use it without an option.
 
 *--redis* _PORT_
-	*up*: start *kv-redis*(8) on this port of 127.0.0.1, with the cp keyspaces _redis_ and _redis1_, which have transactions, as
-	databases 0 and 1.
+	*up*: start *kv-redis*(8) on this port of 127.0.0.1, with the cp keyspaces _redis_ and _redis1_ as databases 0 and 1.
 
 *--http* _PORT_
 	*up*: start *kv-http*(8) and its console on this port of 127.0.0.1.

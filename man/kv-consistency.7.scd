@@ -190,7 +190,7 @@ $ kv-scan --keys --prefix job: | while read -r job; do
 
 # TRANSACTIONS
 
-In a cp keyspace with *--transactions*, *kv-txn*(1) changes several keys together, and *kv-get --snapshot* reads several together.
+In a cp keyspace, *kv-txn*(1) changes several keys together, and *kv-get --snapshot* reads several together.
 These requests, and the keyspace's gets, puts and deletes, are *strictly serializable*: each takes effect at one moment between
 its start and its reply. That covers keys that are only read or compared, and does not depend on clocks.
 
@@ -333,9 +333,10 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
   falls behind by that delay. Values can then expire that much early or late.
 - A get or scan can deliver a value that has expired since the request began. A scan reads ahead, so a slow reader gets old pages.
 
-## Older versions
+## Upgrades
 
-These promises need all members, gateways and clients to run this version. The changelog lists the faults of earlier ones.
+These promises need all members, gateways and clients to run this release. _/usr/share/doc/kv/upgrading.md_ says what differs
+during an upgrade, and the changelog lists the faults of earlier releases.
 
 # SEE ALSO
 

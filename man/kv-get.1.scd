@@ -59,8 +59,8 @@ it as missing (*kv-scan*(1)).
 ; include strict
 
 *--snapshot*
-	Read all keys as of one moment, so that the output has all changes of a transaction or none. This needs a keyspace with
-	transactions, and has the limits of *kv-txn*(1). The default format is *--tsv*, even for one key. After a failure, the
+	Read all keys as of one moment, so that the output has all changes of a transaction or none. This needs a cp keyspace,
+	and has the limits of *kv-txn*(1). The default format is *--tsv*, even for one key. After a failure, the
 	output has only a record that marks it as incomplete, which *kv-put* and *kv-txn* refuse.
 
 *--to* _DIR_
@@ -81,8 +81,8 @@ it as missing (*kv-scan*(1)).
 	the coordinator asked of each replica, in microseconds since it began the request.
 
 	One replica creates a put's new version (_mint_), which is copied to the others (_merge_, _store a hint_). A linearizable
-	put has two rounds (_prepare_, _accept_). _no answer yet_ means that the quorum was reached without that replica. An older
-	coordinator reports no details, and neither does one that forwards a contended linearizable key.
+	put has two rounds (_prepare_, _accept_). _no answer yet_ means that the quorum was reached without that replica. A coordinator
+	that forwards a contended linearizable key reports no details.
 
 ; include help
 

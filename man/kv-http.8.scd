@@ -142,7 +142,7 @@ rejected without being sent. An error of the whole request, such as an empty bod
 
 # TRANSACTIONS
 
-In a keyspace with transactions, a POST with *?txn* runs a body of up to 6 MiB as *kv-txn --jsonl* does. *?ttl* applies to values
+In a cp keyspace, a POST with *?txn* runs a body of up to 6 MiB as *kv-txn --jsonl* does. *?ttl* applies to values
 that have none of their own. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
 forget *?txn*, the request is a bulk load, which rejects lines with _if\_absent_, _if\_present_ or _if\_value_.
 

@@ -35,7 +35,8 @@ starts with the keyspace *default*.
 *list*, *show*
 	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY
 	(the separator, in quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear only if a keyspace has that
-	setting. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks purges.
+	setting; every cp keyspace has TRANSACTIONS.
+	*show* adds USED for a size limit, and warns on stderr if a member that is down blocks purges.
 
 *empty* and *drop* cannot be undone, so use *kv-dump*(1) first if you may need the data. On a terminal they ask for confirmation,
 and remove nothing if somebody else empties or recreates the keyspace before you answer. Each member deletes the data in the
@@ -68,11 +69,8 @@ same, replicas move in the background. Otherwise N is raised or lowered as above
 
 # TRANSACTIONS
 
-*--transactions* allows *kv-txn*(1) and *kv-get --snapshot* in a cp keyspace. Gets and puts cost the same as before. After each
-start, a kv-node reads its part of the keyspace once in the background, to find the locks of unfinished transactions.
-
-*alter --no-transactions* first refuses new transactions, which *show* prints as _ending_. It then waits until no member has a
-lock left, and clears the flag. If a member is down, it exits 3; run it again when the member is back.
+Every cp keyspace has transactions (*kv-txn*(1), *kv-get --snapshot*). They add no cost to gets and puts. After each start, a
+kv-node reads its cp records once in the background, to count them and to find the locks of unfinished transactions.
 
 # READ-ONLY AND PROTECTED KEYSPACES
 
@@ -84,7 +82,7 @@ The command exits 0 when every coordinator refuses writes, and has answered thos
 a dump or backup then has every acknowledged write. If a member that is not declared dead does not confirm, the keyspace is
 read-only but the command exits 4; repeat it when the member answers.
 
-*alter --protect* makes the cluster refuse *drop* and *empty*, also from older commands, but not deletes such as
+*alter --protect* makes the cluster refuse *drop* and *empty*, but not deletes such as
 *kv-del --prefix*. kv-redis refuses FLUSHDB and FLUSHALL once it has seen the flag, which takes about two seconds.
 
 # SIZE LIMITS
@@ -148,34 +146,6 @@ kv never limits or splits a group. A very large or very busy one has these costs
 If a group can grow without bound, add a field that divides it. With *--group-fields 2* and keys such as
 _sensor7/2027-01/31T12:00_, each month of each sensor is a group.
 
-# OLDER VERSIONS
-
-A change is refused if a member's version would misread it (*kv-member*(1), *MIXED VERSIONS*).
-
-[[ *Change*
-:[ *Version that all members need*
-|  *drop*, *empty*, *--kind cp*, quorums by data centre
-:  0.2.0
-|  raising N, *--group-by*
-:  0.3.0
-|  *--read-only*, *--protect*, *--transactions*
-:  0.4.0
-|  *--bytes-max*
-:  0.5.0
-
-All members must be up when the first keyspace gets key groups or transactions. From then on, daemons that lack the feature refuse
-the cluster map, and with key groups so do older admin commands that read it. Older clients can still use the keys.
-
-*You cannot downgrade a member* below 0.3.0 while a keyspace has key groups, or below 0.4.0 while one has transactions. To go
-below 0.4.0, *alter --no-transactions* must have succeeded for each keyspace that has them. To go below 0.3.0, also drop each
-keyspace with key groups while all members run. A voter that was down keeps the newer map among its votes until it takes part in
-another change, such as creating a keyspace. Also clear *--read-only* and *--protect* first, because versions before 0.4.0 ignore
-them.
-
-A transaction has up to 1,024 keys if all members ran 0.5.0 or later when *--transactions* was last given; daemons of 0.4.0 then
-refuse the map, too. Otherwise the limit is 128 keys, and the command warns. After an upgrade, repeat *alter --transactions* for
-each such keyspace while all members are up.
-
 # OPTIONS
 
 *--kind* _KIND_
@@ -212,8 +182,11 @@ each such keyspace while all members are up.
 *--bytes-max* _SIZE_
 	*create*, *alter*: limit the size of the keyspace, as in _10GiB_. _0_ removes the limit. See *SIZE LIMITS*.
 
-*--transactions*, *--no-transactions*
-	*create*, *alter*: allow transactions in a cp keyspace. *alter*: refuse them again. See *TRANSACTIONS*.
+*--transactions*
+	*create*, *alter*: has no effect, because every cp keyspace has transactions. With an ap keyspace it is an error.
+
+*--no-transactions*
+	Always exits 2, because transactions cannot be turned off.
 
 *--group-by* _SEPARATOR_
 	*create*: the separator of *KEY GROUPS*, which has 1 to 8 bytes of UTF-8.
@@ -236,8 +209,8 @@ each such keyspace while all members are up.
 
 *--json*
 	Print an array for *list*, and an object for *create*, *alter* and *show*. _now_ (the current _n_, _r_ and _w_ while N rises),
-	_group\_by_, _group\_fields_, _bytes\_max_, _read\_only_, _protected_, _transactions_, _large\_transactions_ (the limit is
-	1,024 keys) and _transactions\_ending_ are present only where they apply.
+	_group\_by_, _group\_fields_, _bytes\_max_, _read\_only_ and _protected_ are present only where they apply. _transactions_ and
+	_large\_transactions_ are true for a cp keyspace.
 
 	*show* adds _dead\_records_, which estimates how many deleted and expired records wait to be purged from the keyspaces that
 	share these partitions. _purges\_wait\_for_ lists the members that hold up a purge, and _limit\_used\_ratio_ is USED as a
@@ -260,7 +233,7 @@ each such keyspace while all members are up.
 	*show*, *empty*, *drop*: the keyspace does not exist, or you did not confirm.
 
 *2*
-	Invalid usage or settings, or a member's version would misread the change. *create*: the name is invalid or taken, N exceeds
+	Invalid usage or settings. *create*: the name is invalid or taken, N exceeds
 	the number of members, R or W exceeds N, or an option does not fit the kind. *alter*: too few replicas are on dead members to
 	lower N. *empty*, *drop*: the keyspace is protected. *empty*: it is read-only.
 
@@ -281,7 +254,7 @@ each such keyspace while all members are up.
 
 ```
 $ kv-keyspace create carts --n 3 --w 1
-$ kv-keyspace create accounts --kind cp --transactions
+$ kv-keyspace create accounts --kind cp
 $ kv-keyspace create bills --placement dc1=2,dc2=1
 $ kv-keyspace alter default --n 3
 $ kv-keyspace show carts --json | jq .w

@@ -88,20 +88,14 @@ their members' bytes. A score of -0 is returned as 0. Scores have up to 17 digit
 
 # ATOMICITY
 
-A command, a MULTI or a script on one key is always atomic. In a keyspace with transactions (*kv-keyspace alter --transactions*),
-these are also atomic and strictly serializable on up to 1,024 keys: MULTI, MSET, MSETNX, RENAME, RENAMENX, COPY, the commands on
-several sets, sorted sets or lists, and scripts.
+A command, a MULTI or a script on one key is always atomic. These are also atomic and strictly serializable on up to 1,024 keys:
+MULTI, MSET, MSETNX, RENAME, RENAMENX, COPY, the commands on several sets, sorted sets or lists, and scripts.
 
 The gateway commits them only if none of their keys has changed. Otherwise it locks the keys, so that other writers cannot starve
 it, and retries for at most _client.timeout_. Other connections' reads do not wait for a transaction at the gateway, and their
-writes wait at most a quarter of a second for each one before them. A keyspace that got its transactions from version 0.4.0 has a
-limit of 128 keys, no such locks, and writes that wait, until you repeat *alter --transactions*.
+writes wait at most a quarter of a second for each one before them.
 
-Without transactions, WATCH and scripts on several keys get CROSSSLOT, and the other commands _ERR unknown command_, which lets
-some libraries do without them. A script that fails on an undeclared key, SCAN or KEYS gets LIMIT, and changes nothing. The
-gateway then logs _transactions\_needed_.
-
-If an MSET or MULTI exceeds a limit of a transaction, or its keyspace has no transactions, it *is atomic only for each key*.
+If an MSET or MULTI exceeds a limit of a transaction, it *is atomic only for each key*.
 Another client can then see some keys changed before the others, and a failure can leave only some of them changed. The gateway
 counts this, and logs _not\_atomic_. _redis.atomic\_multi = false_ always runs them in this way, which is faster. A MULTI that
 follows a WATCH, or has a script on several keys or a command such as RENAME, is never split: it is atomic, or fails.
@@ -124,7 +118,7 @@ keys*: after _SET a 1_ and _SET b 1_ in one pipeline, another client may see _b_
 first reply. WATCH, SCAN, KEYS, DBSIZE, FLUSHDB, FLUSHALL, HELLO, RESET, and a command or MULTI with over 1,024 arguments wait for
 all earlier commands of their connection, and later commands wait for them.
 
-In a keyspace with transactions, a script that *may use undeclared keys* also runs alone on its connection. The gateway judges
+A script that *may use undeclared keys* also runs alone on its connection. The gateway judges
 that from the script's text. To let a script overlap with other commands, write each command's name as a literal, and each key as
 _KEYS[i]_ or as a variable that is set to nothing else.
 
@@ -164,14 +158,13 @@ If the cache is still at its size limit after the first deletes, the list does n
 
 # SCRIPTS
 
-A script can call all commands that name their keys, and PING, ECHO and TIME. With transactions it can also call SCAN and KEYS.
+A script can call all commands that name their keys, and PING, ECHO and TIME. It can also call SCAN and KEYS.
 *Their result is not a snapshot*: it has the script's own changes and every key that exists throughout, but a key that another
 client adds meanwhile may be missing. If another gateway changes one of its keys at the same time, the script runs again on the
 new values; only the last run takes effect.
 
-Without transactions, a script can use only the one key that it declares. With them, it may also use undeclared keys, which is
-slower: they look absent until the gateway has read them and runs the script again. A script that fails on absent keys thus needs
-one run for each.
+A script may use keys that it does not declare, which is slower: they look absent until the gateway has read them and runs the
+script again. A script that fails on absent keys thus needs one run for each.
 
 A script that exceeds the limits of a transaction fails, and changes nothing; but see *CACHES*. Values that it deletes or replaces
 unread do not count. If _pcall(redis.call, ...)_ on an undeclared key exceeds them, only that call fails.
@@ -238,7 +231,7 @@ Besides Redis's usual errors, a client can get these:
 	gateway logs _misconfigured_.
 
 *CROSSSLOT*
-	Several keys would have to be used atomically, but the keyspace has no transactions, or they are in different databases.
+	Several keys would have to be used atomically, but they are in different databases.
 
 If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis does not report an error in place of the
 replies. EXECABORT, CROSSSLOT and MISCONF are EXEC's only reply. After WATCH, so are TRYAGAIN, NOPERM and OOM: nothing was changed
@@ -327,7 +320,7 @@ On SIGTERM or SIGINT it accepts no more commands, finishes those that it has beg
 and exits.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected, at
-most once a second. _transactions\_needed_, _not\_atomic_, _misconfigured_ and each limit's _limit\_reached_ appear at most once a
+most once a second. _not\_atomic_, _misconfigured_ and each limit's _limit\_reached_ appear at most once a
 minute.
 
 INFO shows the gateway's counters, and an estimate of each database's keys, which the members then keep sampling for ten minutes.

@@ -59,14 +59,14 @@ needs the role _admin_ (*kv-access*(1)) or the cluster's key.
 - A missing keyspace is created with the backup's settings.
 - An empty keyspace with different settings, such as _default_ in a new cluster, is recreated, unless it is protected.
 - A keyspace that has keys or is protected keeps its N, placement and key groups. It gets the backup's R, W, strictness and ttl.
-  It can gain the flag *--transactions*, but not lose it. If its kind (ap, lww or cp) differs, you must drop it first.
+  If its kind (ap, lww or cp) differs, you must drop it first.
 - A keyspace that is not in the backup is not changed.
 
 If the cluster has too few hosts for a new keyspace, the restore first gives up the placement by data centre, and then lowers
 N. A majority R or W stays a majority, and R + W stays above N if it was. The plan shows these differences from the backup.
 
-Protection (*kv-keyspace*(1)) is restored, and never removed; with members older than 0.4.0, you get a warning instead. *The
-read-only flag is not restored.* If a keyspace to restore is read-only now, *kv-restore* changes nothing and exits 7.
+Protection (*kv-keyspace*(1)) is restored, and never removed. *The read-only flag is not restored.* If a keyspace to restore is
+read-only now, *kv-restore* changes nothing and exits 7.
 
 A keyspace gets the backup's size limit once all its keys are restored. Its present limit applies during the restore, and is
 never lowered or removed. Under a limit, *--exact* and *--prefix* first make the changes that free space.
@@ -76,7 +76,7 @@ never lowered or removed. Under a limit, *--exact* and *--prefix* first make the
 Clients are added only if all keys were restored, and are skipped if another has their name or key. Their files work again if
 the cluster has the old cluster's key and endpoints. In the original cluster, a client that was removed since stays removed. Any
 other cluster gets all clients that it has not revoked itself, so remove those again that were revoked after the backup. It also gets the
-list of revoked keys (*kv-access*(1)), unless a member runs a version before 0.6.0.
+list of revoked keys (*kv-access*(1)).
 
 # RESTORING A DUMP
 

@@ -12,10 +12,10 @@ kv-txn - change several keys together, or none of them
 # DESCRIPTION
 
 *kv-txn* reads, checks and changes several keys of one keyspace in one step. No get or other transaction sees only some of its
-changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must allow transactions:
+changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must be of the kind cp:
 
 ```
-$ kv-keyspace create bank --kind cp --transactions
+$ kv-keyspace create bank --kind cp
 $ export KV_KEYSPACE=bank
 $ kv-put ann 100 && kv-put bob 100
 $ kv-txn ann bob --with 'jq ".ann |= tonumber - 5 | .bob |= tonumber + 5"'
@@ -24,9 +24,8 @@ ann	95
 bob	105
 ```
 
-A transaction has up to 1,024 keys, or 128 if the keyspace got its transactions from version 0.4.0 (*kv-keyspace*(1)). It can
-send 4 MiB of keys and values, including the expected ones, and read 4 MiB. If four times _value\_bytes\_max_ is more, that
-applies, up to 68 MiB. The input has at most 28 MiB.
+A transaction has up to 1,024 keys. It can send 4 MiB of keys and values, including the expected ones, and read 4 MiB. If four
+times _value\_bytes\_max_ is more, that applies, up to 68 MiB. The input has at most 28 MiB.
 
 The present values of its keys may have at most 32 MiB together, or twice the limit above if that is more. That includes the values
 that it only replaces or deletes, because a lock rewrites them. A larger transaction changes nothing, and exits 2.
@@ -102,8 +101,8 @@ A line with only a key reads it: *kv-txn* prints a line with _key_, _value_ (nul
 	All changes were stored.
 
 *2*
-	Invalid usage, setting, line or output of the filter; too many keys or bytes; a key that is named twice; or a keyspace without
-	transactions. Nothing was stored.
+	Invalid usage, setting, line or output of the filter; too many keys or bytes; a key that is named twice; or a keyspace that is
+	not cp. Nothing was stored.
 
 *3*
 	Unavailable: too few replicas of a key could be reached, or a key stayed locked. Nothing was stored.
