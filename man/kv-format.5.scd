@@ -154,7 +154,7 @@ Other tables and rows are absent until they are first written. Numbers in values
 :  msgpack: [epoch, promised counter, its member, accepted counter, its member, map as bin, or nil]
 |  gossip
 :  capabilities
-:  msgpack: [member, bits, ...], as each member last reported them
+:  msgpack: [member, bits, ...], as each member last reported them. Since 0.7.0 it is neither read nor written
 |  gossip
 :  known\_members
 :  msgpack: [member, ...] of all maps that this kv-gossip or its peers have had, from 0.5.0 on
@@ -382,6 +382,9 @@ low half of its record's digest (_digest\_of_ in libkv/model/record.h).
 Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse format 3 and records of format 2, and those
 before 0.5.0 refuse format 4. *kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
 
+Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
+and 64. A kv-gossip sets them on a cp keyspace that lacks them.
+
 A *STORED RECORD* is a msgpack array:
 
 ```
@@ -456,7 +459,8 @@ series ID rank RANK   ID: that of the newest backup in DIR, or random
                       RANK: TIME in microseconds, but above all ranks in DIR
 file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
                       HASH is its last block's checksum, which covers the whole file
-transactions NAME S   since 0.5.0, if it has transactions; S is whole or torn
+transactions NAME S   since 0.5.0, if it has transactions, as every cp keyspace has
+                      since 0.7.0; S is whole or torn
 incomplete NAME       since 0.7.0, if it may lack acknowledged writes
 unchecked NAME        since 0.7.0, if a coordinator of 0.6.0 could not check that
 lacks NAME REASON     failed, dropped, excluded or unselected

@@ -38,6 +38,14 @@ kv-gossip syncs each vote to disk before it replies. After a failed commit it ke
 starts. If the disk was full or no file descriptor was free, it retries every three seconds. After any other failure, such as a
 failed sync, you must restart it.
 
+## Releases
+
+Each member announces the release of its oldest daemon in its heartbeats. Once a kv-gossip has seen every member that is not dead
+run a new release, it records that release in the cluster map. It lowers the record again if a member is downgraded.
+
+If a member has a daemon that is too old, the others ignore that member and count it as down. Their kv-gossips log
+_member\_too\_old_ once. The member rejoins by itself when it has been upgraded (_/usr/share/doc/kv/upgrading.md_).
+
 # ADDRESSES
 
 All four daemons log the following events, and *kv-status*(1) reports them.
@@ -110,7 +118,7 @@ member, and when nobody does any more. _member\_liveness_ reports a member's new
 # FILES
 
 _DIRECTORY/gossip_
-	The votes, the map and its history, and the members' starts and capabilities (*kv-format*(5)). _DIRECTORY_ is the setting
+	The votes, the map and its history, and the members' starts (*kv-format*(5)). _DIRECTORY_ is the setting
 	_directory_. The voters detect an older copy of it, within the *LIMITS* of *kv-consistency*(7).
 
 ; include daemon-files

@@ -124,16 +124,10 @@ refill.
 After vouching, requests that need more replicas than are running still fail, and the cluster map cannot change. To get new
 voters, use *kv-recover*(1).
 
-# MIXED VERSIONS
+# RELEASES
 
-A change that some member's version would misread is refused (exit 2), and the message names that member. A member that has never
-reported its version counts as too old; one that is down keeps the version that it last reported. *dead*, *remove* and *replace*
-are never refused for the sake of a present member. *add* refuses a new member whose version would misread the cluster map, and so
-does *replace* while N rises. While N rises, a voter that was downgraded cannot change the map: upgrade it again, or the raise may
-not end. The same holds for a voter of 0.5.0 once the cluster remembers a revoked key (*kv-access*(1)).
-
-A member that was upgraded counts as old until its kv-node has opened its data. A command waits for that for half of its
-*--timeout*, and at most 30 seconds.
+A release serves one cluster only with the release before it and the one after it. *add* and *replace* refuse a new member that is
+too old (exit 2). _/usr/share/doc/kv/upgrading.md_ has the policy and the steps.
 
 # HOW A PARTITION MOVES
 

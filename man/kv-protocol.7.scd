@@ -20,7 +20,7 @@ A client connects a DEALER socket to the daemon's ROUTER socket at _ipc:///path_
 - The daemon closes the connection if a frame exceeds 80 MiB, or if the handshake exceeds ten seconds or, with CURVE, 16 KiB.
 - A daemon tracks 16,384 clients. Beyond that, it forgets the least recently active one, and closes its connection if that is ipc.
 - There is no backpressure over tcp. Stay well below the limits in *kv-network*(7), FLOODS, or the connection is closed.
-- Daemons after version 0.2.0 send no ZMTP heartbeats. Use TCP keepalive to detect a dead host.
+- Daemons send no ZMTP heartbeats. Use TCP keepalive to detect a dead host.
 - Let libzmq choose the routing id: if two tcp clients set the same one, libzmq never reads the second, and keeps what it has sent
   until the daemon is restarted. Set ZMQ\_IPV6 for IPv6.
 - An ipc socket has mode 0600, and its clients have all permissions. The ZeroMQ libraries of Java and .NET must use tcp instead.
@@ -94,47 +94,18 @@ New fields are added only at the end of a message or struct, and a receiver skip
 below are optional, and all others are required. The numbers of messages and answers are never reused. The frame's version changes
 only if an older receiver could not skip the change.
 
-A peer may announce its capabilities as a set of bits in *Hello*; otherwise it has none.
+The field _capabilities_ is a set of bits, which describes the sender. A client that only reads and writes keys may send 0.
 
-[[ *Capability*
-:[ *Since*
+[[ *Bits*
 :[ *Meaning*
-|  1
-:  0.2.0
-:  *Packed*
-|  2
-:  0.2.0
-:  Moves, purges, cp keyspaces, quorums by data centre, clients and dropped keyspaces
-|  4
-:  0.3.0
-:  Raising N in steps
-|  8
-:  0.3.0
-:  Voting on the starts of kv-gossips
-|  16
-:  0.3.0
-:  Key groups (map format 2)
-|  32
-:  0.4.0
-:  Read-only and protected keyspaces
-|  64
-:  0.4.0
-:  Transactions (map format 3)
-|  128
-:  0.5.0
-:  Size limits of keyspaces
-|  256
-:  0.5.0
-:  Purges of cp records alone (_ap floor_)
-|  512
-:  0.5.0
-:  Large transactions, holds and probes (map format 4)
-|  1024
-:  0.6.0
-:  Revoked keys
+|  0
+:  In *Hello* and *HelloDone*: the sender takes *Packed* frames.
+|  1 to 10
+:  Always set (2046) where a member or a proposer names its release. One that lacks them is too old, and is refused.
+|  16 and up
+:  The minor number of the release. 0 stands for 6.
 
-Version 0.2.0 does not announce capability 2, and is recognised by _software_. A map that needs a capability is refused until
-every member that is not dead has reported it.
+_/usr/share/doc/kv/upgrading.md_ says which releases serve one cluster together.
 
 # RULES FOR A CLIENT
 
@@ -165,8 +136,8 @@ every member that is not dead has reported it.
 
 *Quorums*
 	_r_ and _w_ are 1 to N, or 0 for the keyspace's setting, 255 for all replicas, 254 for a majority, 253 for a majority in the
-	coordinator's data centre, and 252 for a majority in each data centre. Other numbers are _invalid_, as are the last three in
-	version 0.1.0. _strict_ requests a strict quorum; it cannot make a strict keyspace sloppy.
+	coordinator's data centre, and 252 for a majority in each data centre. Other numbers are _invalid_.
+	_strict_ requests a strict quorum; it cannot make a strict keyspace sloppy.
 
 *Put ids*
 	A _putid_ makes retries safe. It consists of 64 random bits that the client process chooses once, and a number that it
@@ -363,7 +334,7 @@ txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
           condition u8, version putid, expected bytes]
 ```
 
-*ClientTxn* checks all conditions and performs all actions atomically. _action_ is 0 to read the key, 1 only to check it, 2 to put
+In a cp keyspace, *ClientTxn* checks all conditions and performs all actions atomically. _action_ is 0 to read the key, 1 only to check it, 2 to put
 _value_, and 3 to delete it. _condition_ is as above, or 4 if the value must equal _expected_. _put_ becomes the version of each
 changed key; it must be new, and its first half must not be 0. Send unused fields as 0, empty bytes or [0, 0]. This message moves
 5 from _ann_ to a new key:
@@ -374,14 +345,14 @@ changed key; it must be new, and its first half must not be 0. Send unused field
  false, 0, 0]
 ```
 
-The response is *PutDone*; a coordinator before 0.4.0 sends none. After _ok_, _records_ lists the keys in the request's order,
+The response is *PutDone*. After _ok_, _records_ lists the keys in the request's order,
 each with its version as the context, and with a sibling if it was read and exists. After _conflict_, it lists only the key whose
 condition failed.
 
 *Never resend a transaction that may have been stored*, because it could be applied twice. Give each try all the remaining time. A
 read-only transaction can be retried like a get.
 
-A keyspace with large transactions has two more features:
+There are two special kinds of reads:
 
 - A _probe_ (_action_ 4) is a read that returns an empty value in place of the real one.
 - A _hold_ is a read-only transaction with _holds_ set. Its keys stay locked after the response, whose context contains the hold's
@@ -405,12 +376,11 @@ _coverage_ asks for every write that was acknowledged with the keyspace's W, as 
 hints, and afterwards all replicas. With 1, the answer is _unavailable_ if the unread members could form a write quorum, and an _r_
 of 0 needs only one replica of an ap key. With 2, _r_ applies as usual, and an incomplete page is returned. In the response,
 _coverage_ is 1 if the page is complete, or 2 if it is not, and _detail_ then says why. It is 0 or missing if the coordinator has
-not checked the page, as before 0.7.0.
+not checked the page.
 
 The request's _span_ limits the page to those partitions; an end of 0 means all. In the response, _partitions_ is the cluster's
 number of partitions. Its _span_ covers all of them, or only one if the key range lies within a key group, regardless of the
 request's _span_. For an unordered scan, request the empty span [1, 1], divide the returned span, and page through each part.
-Check _partitions_ in every response: it is missing or 0 from a coordinator before 0.3.0, which ignores _span_.
 
 If the response confirms _outlined_, each value is replaced by its size and its hash (three little-endian u64, the hash's high
 half first). With _reads\_values\_once_ and a span of one partition, only one replica sends values to the coordinator; the result
@@ -431,7 +401,7 @@ cursor      [member u16, run u64, position u64]
 
 _watcher_ is a random number that the client keeps for the whole watch. _keys_ names the watched keys; if it is empty, the scan's
 range is watched. _epoch_, _keyspace_, _ring_ and _cursors_ are 0 or empty in the first poll. Later polls copy them from the last
-_ok_ response, and may go to any coordinator. A coordinator before 0.3.0 returns a plain page without _is\_watch_.
+_ok_ response, and may go to any coordinator. _is\_watch_ is true in an _ok_ response.
 
 For the guarantee of *kv-watch*(1), the client must follow these rules:
 
@@ -443,7 +413,7 @@ For the guarantee of *kv-watch*(1), the client must follow these rules:
 If _shortage_ is not empty, too few members have answered this poll, so there may be changes that the coordinator cannot see
 (*kv-watch*(1), *Unreachable replicas*). The rest of the response is valid. The answer is _unavailable_ instead in three cases: no
 member has answered; the poll has _refuses\_shortage_; or there is no news and the poll lacks _reads\_shortage_. If a shortage
-lasts, set _refuses\_shortage_ and try other coordinators. A coordinator before 0.6.0 ignores both flags and reports no shortage.
+lasts, set _refuses\_shortage_ and try other coordinators.
 
 ## Polls for intents
 
@@ -457,8 +427,8 @@ intent_news [is_known bool, answered list of u16, reset list of u16, outdated li
              successors list of u16], has_more bool]
 ```
 
-_is\_known_ is false or missing before 0.5.0. The members in _answered_ have reported their keys, those in _reset_ have lost their
-earlier changes, and those in _outdated_ are older than 0.5.0. If _has\_more_ is set, poll again at once. _partitions_ is empty
+_is\_known_ is true in an _ok_ response. The members in _answered_ have reported their keys, and those in _reset_ have lost their
+earlier changes. _outdated_ is empty. If _has\_more_ is set, poll again at once. _partitions_ is empty
 unless _ring_ has changed. In _successors_, a slot that is not moving repeats its owner.
 
 The copy is consistent once a poll that began after the last read returns no key, provided that two conditions hold for each
@@ -482,8 +452,8 @@ keyspace   [name text, id u32, created u64, placement u16, is_linearizable bool,
             {, writes_anywhere bool}]
 ```
 
-These optional messages let a client send each request to a replica of its key (*kv-network*(7), ROUTING). A coordinator before
-0.5.0 does not respond. An answer other than _ok_ means that it would refuse other requests too. _is\_degraded_ means that it
+These optional messages let a client send each request to a replica of its key (*kv-network*(7), ROUTING). An answer other than
+_ok_ means that the coordinator would refuse other requests too. _is\_degraded_ means that it
 cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_. _requests_ is
 one more than the requests that it has received since its start, and _is\_saturated_ means that it is short of processor time.
 _suspect_ is the only member of its data centre whose link it finds bad, or 0. It returns up to 9,216 bytes of _padding_, with which
@@ -551,9 +521,12 @@ _read_:
 	Returns cluster, epoch, partitions, reason, asked\_member, voters, keyspaces and members. Each member has member, liveness,
 	dc, rack, host, weight, daemons, slots, first\_slots, and the _endpoint_ of its coordinator.
 
+	_release_ is the release in the cluster map, as text with its major and minor number. Each member that was heard has its own
+	_release_.
+
 	_wall\_time_ is the host's time and _cluster\_time_ the cluster's. The latter is 0 until a second clock confirms this
-	member's; if that takes over two seconds, _time\_is\_disputed_ is true. _capabilities_ has the bits that the coordinator and
-	its kv-gossip share. A displaced coordinator gives the reason in _displaced_.
+	member's; if that takes over two seconds, _time\_is\_disputed_ is true. _capabilities_ is described in
+	*VERSIONING*. A displaced coordinator gives the reason in _displaced_.
 
 *ring*
 	Returns the same, plus placements, each with id, n, and a row for each partition (slots, fallbacks, leaving, changed). A slot
@@ -561,7 +534,8 @@ _read_:
 
 *keyspaces*
 	Returns an array of maps with name, id, kind, n, r, w, strict, lww and created\_epoch. Where they apply, it adds r\_quorum,
-	w\_quorum, group\_by, group\_fields, read\_only, protected, transactions and transactions\_ending. While N rises, n, r and w
+	w\_quorum, group\_by, group\_fields, read\_only, protected, transactions and large\_transactions. The last two are true
+	for a cp keyspace. While N rises, n, r and w
 	are the targets, and _now_ has the current values.
 
 *status*
@@ -578,7 +552,7 @@ _read_:
 	  do not answer probes), _silent\_seeds_, _cluster\_age\_seconds_ and _other\_cluster_ (cluster, endpoint, members, age\_seconds).
 	- repair: _copies\_beyond\_repair_ (placement, partition), and _purge\_obstacles_ (member, and a kind: away, hints, refilling
 	  or voters).
-	- node and repair, since 0.4.0: _pending\_work_, the names of the background jobs that are running or due. It is empty when
+	- node and repair: _pending\_work_, the names of the background jobs that are running or due. It is empty when
 	  the daemon is idle.
 
 	These arguments add details, whatever their values are:
@@ -607,17 +581,16 @@ _read_:
 The other verbs need the role _admin_:
 
 *keyspace-create*
-	Takes name, and optionally kind and group\_by (str), strict and transactions (boolean), and n, r, w and group\_fields
-	(integer; r and w may be 253 or 252). Returns _epoch_ once the voters have agreed, or _unknown_ if they time out. Older
-	coordinators ignore group\_by and transactions, so first check that *cluster* reports capability 16 or 64.
+	Takes name, and optionally kind and group\_by (str), strict (boolean), and n, r, w and group\_fields (integer; r and w may be
+	253 or 252). The boolean transactions has no effect on a cp keyspace, and true is _invalid_ for an ap keyspace. Returns _epoch_
+	once the voters have agreed, or _unknown_ if they time out.
 
 *map*
-	Returns _member_, _capabilities_ and the encoded cluster map. The complete map is in the first of _map\_4_, _whole\_map_ and
-	_map_ that is present. The later ones omit the flags of format 4 or 3, for older commands.
+	Returns the encoded cluster map in _map_.
 
 *propose*
-	Proposes _map_ as the next cluster map. Pass the proposing program's _capabilities_, so that fields which it does not know are
-	restored.
+	Proposes _map_ as the next cluster map. _capabilities_ must have at least bits 1 to 10 (2046), or the answer is _invalid_.
+	A map that turns off the transactions of a cp keyspace is refused.
 
 *explain*
 	Takes keyspace and key (str). Returns epoch, keyspace, token, partition, slots, fallbacks, and replicas, which maps member
@@ -686,77 +659,75 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 ```
  3 Done           id, answer, epoch, detail text
 32 Mint           id, epoch, time_left, keyspace, key, mode u8, context, put putid, attempt u32,
-                  tombstone bool, value bytes, ttl duration, hint_for list of u16,
-                  owed list of u16 {, until moment, expires_at time, last_resort bool,
-                  must_not_grow bool, restores bool}
-33 MintMade       id, answer, epoch, record, round, repeated bool {, now moment, stops bool,
-                  provisional bool}
+                  tombstone bool, value bytes, ttl duration, hint_for list of u16, owed list of u16,
+                  until moment, expires_at time, last_resort bool, must_not_grow bool
+                  {, restores bool}
+33 MintMade       id, answer, epoch, record, round, repeated bool, now moment, stops bool,
+                  provisional bool
 34 MintDurable    id, answer
 35 Merge          id, epoch, time_left, keyspace, key, record, round, hint_for list of u16,
-                  owed list of u16 {, tentative bool, deletes bool}
-36 Merged         id, answer, epoch, older_remain bool, older context, digest hash
-                  {, names_older bool, provisional bool, stops bool}
-37 Read           id, epoch, time_left, keyspace, key, digest_only bool, durable bool
-                  {, record_bytes_max u64}
-38 ReadDone       id, answer, epoch, round, digest hash, has_record bool, record, refilling bool
-                  {, record_bytes u64, unjudged bool, is_of_register bool}
+                  owed list of u16, tentative bool, deletes bool
+36 Merged         id, answer, epoch, older_remain bool, older context, digest hash,
+                  names_older bool, provisional bool {, stops bool}
+37 Read           id, epoch, time_left, keyspace, key, digest_only bool, durable bool,
+                  record_bytes_max u64
+38 ReadDone       id, answer, epoch, round, digest hash, has_record bool, record, refilling bool,
+                  record_bytes u64, unjudged bool, is_of_register bool
 39 ScanPage       id, epoch, time_left, keyspace, from bytes, to bytes, reverse bool,
-                  records_max u32 {, record_bytes_max u64, outlined bool, span span,
-                  hints_only bool}
+                  records_max u32, record_bytes_max u64, outlined bool, span span
+                  {, hints_only bool}
 40 ScanPageDone   id, answer, epoch, records list of [key, record, round], exhausted bool,
-                  refilling list of u32 {, record_bytes u64, outlined bool, unjudged list of u32}
+                  refilling list of u32, record_bytes u64, outlined bool, unjudged list of u32
 41 Owe            id, epoch, partitions list of partition, members list of u16
 42 FindPut        id, epoch, time_left, keyspace, key, put putid, attempt u32,
-                  earlier_left duration, begun moment {, extended_left duration}
-43 PutFound       id, answer, epoch, known u8, record, round {, extended_left duration,
-                  may_have_forgotten bool}
-44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record {, parent ballot,
-                  oldest_in_doubt ballot, settles bool, locks bool, locked_value_bytes u64}
-45 RegisterTold   id, answer, epoch, time u64, record, round {, ancestors list of ballot,
-                  is_at_limit bool}
+                  earlier_left duration, begun moment, extended_left duration
+43 PutFound       id, answer, epoch, known u8, record, round, extended_left duration,
+                  may_have_forgotten bool
+44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record, parent ballot,
+                  oldest_in_doubt ballot, settles bool, locks bool, locked_value_bytes u64
+45 RegisterTold   id, answer, epoch, time u64, record, round, ancestors list of ballot,
+                  is_at_limit bool
 46 PollChanges    id, watcher u64, wait duration, keyspace, keys list of bytes, from bytes,
-                  to bytes, run u64, position u64 {, of_intents bool}
-47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool,
-                  keys list of bytes {, of_intents bool, knows_intents bool, epoch}
+                  to bytes, run u64, position u64, of_intents bool
+47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool, keys list of bytes,
+                  of_intents bool, knows_intents bool, epoch
 64 HintList       id, epoch, owner u16, after_keyspace u32, after bytes, records_max u32
 65 HintsListed    id, answer, hints list of [keyspace, key, owners list of u16, record, round],
-                  more bool, version u64 {, clients u32}
+                  more bool, version u64, clients u32
 66 HintStrikes    id, epoch, strikes list of [keyspace, key, owner u16, digest hash]
 67 TreeRoots      id, epoch, partitions list of partition
-68 TreeRootsTold  id, answer, epoch, roots list of [partition, root u64, refilling bool]
-                  {, in_doubt bool}
-69 TreeLeaves     id, epoch, partition {, level u8, within list of u32, salt u64,
-                  leaves list of u32}
-70 TreeLeavesTold id, answer, epoch, leaves list of [u32, u64], refilling bool {, level u8,
-                  short_nodes bytes, streams bool, keys u64, in_doubt bool, copies_tables bool}
+68 TreeRootsTold  id, answer, epoch, roots list of [partition, root u64, refilling bool],
+                  in_doubt bool
+69 TreeLeaves     id, epoch, partition, level u8, within list of u32, salt u64, leaves list of u32
+70 TreeLeavesTold id, answer, epoch, leaves list of [u32, u64], refilling bool, level u8,
+                  short_nodes bytes, streams bool, keys u64, in_doubt bool, copies_tables bool
 71 LeafKeys       id, epoch, partition, leaves list of u32, after_keyspace u32, after bytes,
-                  keys_max u32 {, held list of u64, last_keyspace u32, last bytes, salt u64,
-                  all_leaves bool, salvage bool, walk_bytes_max u64}
-72 LeafKeysTold   id, answer, epoch, keys list of [keyspace, key, digest hash], more bool
-                  {, to_agree list of [keyspace, key], compared bool, lacked list of u32,
+                  keys_max u32, held list of u64, last_keyspace u32, last bytes, salt u64,
+                  all_leaves bool, salvage bool, walk_bytes_max u64
+72 LeafKeysTold   id, answer, epoch, keys list of [keyspace, key, digest hash], more bool,
+                  to_agree list of [keyspace, key], compared bool, lacked list of u32,
                   unlike list of [keyspace, key, newest time], clients u32,
-                  gaps list of [from bytes, to bytes, is_damaged bool], silent bool,
-                  in_doubt bool, end [keyspace, key], to_agree_bytes list of u32}
+                  gaps list of [from bytes, to bytes, is_damaged bool], silent bool, in_doubt bool,
+                  end [keyspace, key], to_agree_bytes list of u32
 73 Fetch          id, epoch, keys list of [keyspace, key]
-74 Fetched        id, answer, epoch, records list of [answer, record, round {, silent bool}]
-                  {, clients u32}
+74 Fetched        id, answer, epoch, records list of [answer, record, round, silent bool],
+                  clients u32
 75 OwedList       id
 76 OwedTold       id, answer, epoch, owed list of [partition, member u16, mark u64],
-                  refilling list of partition {, life u64, incomplete list of partition,
-                  accepted list of partition, outdated list of partition,
-                  damaged list of partition}
+                  refilling list of partition, life u64, incomplete list of partition,
+                  accepted list of partition, outdated list of partition, damaged list of partition
 77 OwedPaid       id, epoch, paid list of [partition, member u16, mark u64],
-                  level list of partition {, life u64, caught_up list of partition}
+                  level list of partition, life u64, caught_up list of partition
 78 MoveStatus     id, epoch
-79 MoveStatusTold id, answer, epoch, filling list of partition, hints list of partition
-                  {, silent list of partition, returning list of partition}
+79 MoveStatusTold id, answer, epoch, filling list of partition, hints list of partition,
+                  silent list of partition, returning list of partition
 80 PurgeStatus    id, epoch
-81 PurgeStatusTold id, answer, epoch, dead list of [partition, records u64 {, is_whole_due bool,
-                  keyspaces list of u32, expired list of u32}], behind list of partition,
-                  begun list of partition {, old_intents list of [keyspace, key],
-                  purges_in_part bool, lagging list of partition, is_urgent bool}
-82 DeadKeys       id, epoch, partition, keys_max u32 {, after [keyspace, key], walk_bytes_max u64,
-                  keyspaces list of u32, expired_only list of u32}
+81 PurgeStatusTold id, answer, epoch, dead list of [partition, records u64, is_whole_due bool,
+                  keyspaces list of u32, expired list of u32], behind list of partition,
+                  begun list of partition, old_intents list of [keyspace, key], purges_in_part bool,
+                  lagging list of partition, is_urgent bool
+82 DeadKeys       id, epoch, partition, keys_max u32, after [keyspace, key], walk_bytes_max u64,
+                  keyspaces list of u32, expired_only list of u32
 83 Purge          id, epoch, partition, keys list of [keyspace, key, digest hash]
 84 Mend           id, epoch, partition
 85 StreamPage     id, epoch, partition, after [keyspace, key], last [keyspace, key],
@@ -773,7 +744,7 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 91 CopyWritten    id, answer, epoch, resumes_after [keyspace, key], slowdown u32
 ```
 
-These go to and from a kv-gossip. Since 0.7.0, the other three daemons also send *MapPull* to a peer that has shown a newer epoch,
+These go to and from a kv-gossip. The other three daemons also send *MapPull* to a peer that has shown a newer epoch,
 and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 
 ```
@@ -792,16 +763,16 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 105 Watch         daemon u8, member u16, epoch, liveness_version u64 {, disk_is_full bool,
                   capabilities u64, is_displaced bool, sent_at duration}
 106 ViewTold      epoch, map, liveness_version u64, members list of [member u16, liveness u8,
-                  daemons_up u8] {, capabilities u64, time_source u8, cluster_time time,
-                  watch_sent_at duration}
+                  daemons_up u8 {, release u8}], capabilities u64, time_source u8,
+                  cluster_time time, watch_sent_at duration
 107 StartShown    id, member u16, incarnation u64, start_number u64, incarnation_is_new bool,
-                  run u64, judged_start u64 {, was_judged bool, base u64, names list of u64}
-108 StartJudged   id, known bool, yes u8, answered u8, voters u8, behind bool {, latest u64}
+                  run u64, judged_start u64, was_judged bool, base u64, names list of u64
+108 StartJudged   id, known bool, yes u8, answered u8, voters u8, behind bool, latest u64
 109 StartVote     id, member u16, incarnation u64, start_number u64, incarnation_is_new bool,
-                  run u64, judged_start u64 {, was_judged bool, base u64, names list of u64}
-110 StartVoted    id, voter u16, yes bool, behind bool, knew bool {, latest u64}
+                  run u64, judged_start u64, was_judged bool, base u64, names list of u64
+110 StartVoted    id, voter u16, yes bool, behind bool, knew bool, latest u64
 111 Introduce     id
-112 Introduced    id, member member, cluster hash, epoch {, process u64}
+112 Introduced    id, member member, cluster hash, epoch, process u64
 113 StoreVote     vote [the fields of StartVote]
 114 StartRecords  records list of [member u16, daemon u8, incarnation u64, start_number u64,
                   run u64, named bool]
@@ -810,17 +781,22 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 _daemon_ is 0 for kv-node, 1 for kv-gossip, 2 for kv-coordinator and 3 for kv-repair. _daemons\_up_ has those bits, plus bit 4 for
 a full disk, and bit 5 if kv.toml differs from the map. Bit 6 is set for up to 1.2 seconds while a kv-gossip that has just started
 waits for its kv-node. In *ViewTold*, it also marks a member that is suspect only because this kv-gossip has not heard from it yet.
+Bit 7 in a view marks a member that is too old. The _capabilities_ of a heartbeat's row are those of the member's oldest daemon,
+and _release_ is that daemon's minor number, or 0 if it is not known.
 _liveness_ is 0 for alive, 1 for suspect and 2 for down.
 
 # THE CLUSTER MAP
 
 ```
 map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
-            keyspaces, reason, clients, dropped keyspace ids, moves paused, revoked keys]
+            keyspaces, reason, clients, dropped keyspace ids, moves paused, revoked keys,
+            release]
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
-             format: 4 while a keyspace has large transactions, else 3 while one may have intents,
+             release: the minor number of the release that all members have been seen to run;
+             6 if it is absent
+             format: 4 while a keyspace has flag 64, else 3 while one has flag 16,
              else 2 while one has key groups, else 1
-             the last four: omitted from the end if empty or false
+             the last five: omitted from the end if empty, false or absent
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: four, by daemon number
              state: 0 active, 1 standby, 2 leaving, 3 dead
@@ -837,8 +813,8 @@ row        [changed, owners, fallbacks, leaving, moves {, purge round, floor, ap
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
             {, r quorum, w quorum, target r, target w, separator (bin), fields, bytes max}]
              kind: 0 ap, 1 cp
-             flags: 1 strict, 2 last write wins, 4 read-only, 8 protected, 16 may have intents,
-             32 transactions are ending, 64 large transactions
+             flags: 1 strict, 2 last write wins, 4 read-only, 8 protected, 16 and 64 transactions
+             (kv-gossip sets both on every cp keyspace), 32 only in old maps
              quorums: 0, or 253 (local-quorum) or 252 (each-quorum) to override r and w
              targets: the final R and W while N rises, else 0
              separator, fields: only with key groups or a size limit; empty separator: no groups
@@ -866,7 +842,7 @@ non-overlapping _separator_ from the left, or the whole key if it has fewer.
 |  siblings of a key
 :  100, and 4 MiB together; 20,000 and 76 MiB with _restores_; enforced only on client puts
 |  transaction
-:  see *kv-txn*(1); 128 keys without large transactions
+:  see *kv-txn*(1)
 |  entries of a context
 :  100,000
 |  keyspace name

@@ -12,7 +12,8 @@ kv-rolling-restart - restart members and gateways one at a time
 # DESCRIPTION
 
 *kv-rolling-restart* restarts members while the cluster keeps serving. Before each member, it waits until the cluster has settled
-(*kv-wait*(1)), and exits if *kv-can-stop*(1) reports that the member cannot be stopped safely.
+(*kv-wait*(1)), and exits if *kv-can-stop*(1) reports that the member cannot be stopped safely. Before the first restart, it
+also checks that no member is too old to serve beside this release. _/usr/share/doc/kv/upgrading.md_ has the steps of an upgrade.
 
 By default it restarts this host's members: those with a file _/etc/kv/member-N.toml_ and an enabled or running kv-node unit. It
 then restarts the host's running _kv-redis@NAME_, _kv-http@NAME_ and _kv-scale_ units, unless you give _MEMBER_ or *--with*. A host
@@ -42,7 +43,8 @@ The units _kv-backup_ and _kv-metrics_ need no restart.
 	Everything was restarted. If that included members, the cluster has settled.
 
 *1*
-	A restart failed or was unsafe, or the cluster did not settle in time.
+	A restart failed or was unsafe, or the cluster did not settle in time. Or a member is too old; the message names it, and nothing
+	was restarted.
 
 *2*
 	Nothing was restarted: the usage is invalid, a named member has no units on this host, or there is nothing to restart.

@@ -60,6 +60,8 @@ kv-gossip. That is normal for a moment after a change. If it stays, some members
 
 A _purge:_ line says what the purge of deleted or expired keys waits for (*kv-consistency*(7)).
 
+An _upgrade:_ line names the members that run another release than the others, for as long as they differ.
+
 A _trouble:_ line reports a problem that needs an admin:
 
 - *Disks.* A kv-node takes no writes or has damaged data (*kv-node*(8)), a kv-gossip cannot store its votes, or a keyspace has
@@ -72,8 +74,9 @@ A _trouble:_ line reports a problem that needs an admin:
   answered ten direct probes of another (*kv-gossip*(8)).
 - *Identity.* A daemon is displaced, an address leads to the wrong member, or a member has an outdated cluster key. A process
   runs that must not: a dead member or a clone. If two clusters meet, both show the age and size of each.
-- *Settings.* An endpoint, label or weight in a member's kv.toml differs from the cluster map, which takes precedence. A member
-  is older than 0.3.0 although a keyspace has key groups (_too\_old_ in *--json*).
+- *Settings.* An endpoint, label or weight in a member's kv.toml differs from the cluster map, which takes precedence.
+- *Releases.* A member has a daemon that is too old, so the others ignore it (_too\_old_ in *--json*). Upgrade it, and restart its
+  daemons (_/usr/share/doc/kv/upgrading.md_).
 - *Clocks.* A clock differs from the others by more than a second, or the time is disputed. Correct a wrong clock before a
   second one goes wrong.
 - *Overload.* In three of the last five seconds, a coordinator has served requests while others were refused or queued for
@@ -92,6 +95,9 @@ A _trouble:_ line reports a problem that needs an admin:
 	_next_, and, if they are true, _overloaded_ and _some\_cp\_reads\_fail_ (of keys that a full disk has missed).
 	_proofs_ has _placement_, _partition_ and _seconds\_since\_proven\_equal_ for
 	each partition with several replicas. A daemon that is down is not among the _troubles_, so monitor with *--check*.
+
+	_release_ is the release that all members have been seen to run, as text with its major and minor number. Each member that was
+	heard has its own _release_, which is that of its oldest daemon.
 
 	A member also has _reclaimable\_bytes_, _hints\_unreadable_, _trees\_building_ (partitions that cannot be compared yet) and
 	_trees\_unreadable_ (those with damaged blocks). _answer\_us_ and _sync\_us_ are the mean times of its kv-node's answers and
