@@ -43,7 +43,6 @@ as *kv-member*(1) does, and exit 4 if a coordinator that answers still lacks the
 has failed to fetch it for the patience, refuses all requests that are made with clients' keys.
 
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
-While a member runs a version before 0.6.0, *remove* warns that the key is not remembered, unless it removes its own key. A *kv-access* of such a version readmits any key.
 
 *list*, the default action, prints the clients with their public keys.
 

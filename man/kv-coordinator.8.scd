@@ -40,12 +40,11 @@ The commands, gateways and C++ client have such a window, too. A request that ha
 fails as _unavailable_, with the reason "not sent". Prompt retries under overload, and the extra reads for late gets, are each
 limited to a tenth of the requests.
 
-Clients and gateways before version 0.5.0 have no window, and keep sending during an overload. If their requests pile up in the
+A client without a window, such as the one in *kv-protocol*(7), keeps sending during an overload. If its requests pile up in the
 coordinator's sockets for a quarter of a second, it starts no queued request for up to 100 ms, and reads the backlog into its
 queue, where requests can expire. If hundreds of one connection's requests expire each second, and fewer are served, it discards
-that connection's excess without a reply. Those requests time out, and writes end as _unknown_. This affects all users of an old
-gateway. Both measures can also affect a newer client, whose writes look like an old client's unless they have waited for its
-window.
+that connection's excess without a reply. Those requests time out, and writes end as _unknown_. Both measures can also affect
+a client that has a window, because the coordinator can recognise that only in writes that have waited for it.
 
 Transactions that share a key run in order of arrival at a coordinator, but wait for each other for at most half a second.
 

@@ -46,7 +46,7 @@ Two options rescue data from a cluster that cannot be repaired:
 With *--r* or *--sloppy*, an incomplete dump exits 0 with a warning. It is marked as incomplete, so *kv-restore* warns, too. Do not
 replace a good dump with it.
 
-A coordinator of version 0.6.0 or earlier reads no hints, and requires only R replicas. *kv-dump* warns if it has used one.
+During an upgrade, *kv-dump* warns if its coordinator cannot check that the dump is complete (_/usr/share/doc/kv/upgrading.md_).
 
 # OPTIONS
 

@@ -19,7 +19,7 @@ holder's host and process. The key expires unless it is renewed, which frees the
 
 By default, *kv-lock* waits without a time limit, also while the cluster is unavailable. Waiters take turns, roughly in order of
 arrival. The next one keeps a claim in the key _KEY_*:waiter*, which expires within three seconds if that waiter is killed.
-*--nonblock*, the last attempt of *--wait*, and versions before 0.5.0 ignore the claim.
+*--nonblock* and the last attempt of *--wait* ignore the claim.
 
 ## The command
 
@@ -55,8 +55,7 @@ overwrite its successor's work.
 
 The last fence is stored in the key _KEY_*:fence*, which never expires. The next is that number plus one, or the cluster's time
 in microseconds since 1970, whichever is higher. So fences keep rising even if you delete that key, empty the keyspace, or
-restore a backup into any cluster. In those cases, the cluster's time must be later than at every earlier grant. The *kv-lock*
-of version 0.3.0 can share a lock, but repeats numbers after a restore.
+restore a backup into any cluster. In those cases, the cluster's time must be later than at every earlier grant.
 
 # OPTIONS
 

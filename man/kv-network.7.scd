@@ -25,7 +25,7 @@ the cluster map changes. No request waits for that, and an outdated route only c
 *Connections.* A client uses a coordinator from the cluster map only after it has answered as the expected member, so a client
 behind a tunnel or firewall keeps to those that it can reach. It connects to each member for whose keys it makes 32 requests a
 second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two random ones. It leaves
-a member that is being removed. Coordinators before version 0.5.0 are used only if they are listed.
+a member that is being removed.
 
 *Choice.* A client with a light load uses few coordinators, because batches are cheaper. It prefers a replica on its own host, and
 otherwise picks among the key's replicas by a random, weighted ranking, which busy clients adjust until the loads are even.
@@ -62,7 +62,7 @@ stored it.
 # WITHIN A MEMBER
 
 Despite their TCP endpoints, a member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by
-the cluster's key. They use TCP if they do not share their network and pid namespaces, or if one is older than 0.5.0. A daemon
+the cluster's key. They use TCP if they do not share their network and pid namespaces. A daemon
 whose socket's name is taken logs _no\_unix\_socket_.
 
 # ADDRESSES AND NAMES
@@ -178,7 +178,6 @@ rules close.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
 - With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map
   has about 20 bytes for each partition.
-- Members of version 0.2.0 still use heartbeats, which cut off a message that takes longer than eight seconds.
 
 # SEE ALSO
 

@@ -52,7 +52,7 @@ A full replica still answers gets, so no fallback counts in its place. With N = 
 replicas are full, or if one is full and another is down.
 
 A transaction rewrites each value that it locks. The old and new values of all locks must therefore fit into a quarter of the
-space for values. A full disk allows at most 1 MiB of old values, and no new ones. Members before 0.6.0 do not check this.
+space for values. A full disk allows at most 1 MiB of old values, and no new ones.
 
 If another program takes the reserve, 16 log segments of 256 KiB remain. Each serves one start or about a thousand deletes, and no
 write over 128 KiB. Dropping a keyspace may use half of them. When all are used, deletes need 4 MiB of free space; at 8 MiB the

@@ -28,7 +28,7 @@ replicas converge even if nobody reads them. *kv-wait --settled* waits for that,
 ## Copying a partition
 
 A replica that is new or has lost its data copies from its own rack or data centre first. If it lacks half of the keys (at least
-256), and both members run 0.4.0 or later, its kv-node writes the records straight into tables. This *table copy* never hides a
+256), its kv-node writes the records straight into tables. This *table copy* never hides a
 concurrent write, and a crash loses at most a few seconds of its work. A cp record is copied only if a majority of the replicas
 holds it. The copy pauses for up to four fifths of the time if it delays the clients' disk access, but it does not measure delays
 in the network.

@@ -57,7 +57,7 @@ Each page of an ordered scan searches every partition, which costs more as their
 
 - A range within one key group (*kv-keyspace*(1)) is read from one partition. With *--group-by /*, that holds for
   *--prefix ann/* and *--from ann/2026 --to ann/2027*, but not for *--prefix ann*, which also matches _anna/1_.
-- *--unordered*, *--segment* and *--count* read partition by partition. The first two need members of version 0.3.0 or newer.
+- *--unordered*, *--segment* and *--count* read partition by partition.
 
 A scan also reads deleted keys until they are purged, which happens soon if scans keep passing many (*kv-consistency*(7)). The reader of
 a queue can skip them with *--from*.
@@ -164,8 +164,7 @@ a queue can skip them with *--from*.
 	format cannot represent.
 
 *3*
-	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied or recreated. *--unordered* and
-	*--segment* also exit 3 if the coordinator is older than 0.3.0, but exit 2 if only a kv-node is.
+	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied or recreated.
 
 *5*
 	A key has siblings, and *--siblings* was not given.

@@ -30,7 +30,7 @@ If all founders of a cluster that has grown lose their disks or are removed, the
 - With *--peers*, every address of that name must also answer and belong to no cluster, and the founders must be among them. A stopped container has no address.
 - A founder with *--seed* never creates a cluster. Add that once the cluster has grown.
 
-A member that was removed or declared dead since version 0.5.0 fails with exit 2, even with an empty directory, and needs a new number.
+A member that was removed or declared dead fails with exit 2, even with an empty directory, and needs a new number.
 
 # OPTIONS
 

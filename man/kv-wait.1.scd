@@ -62,8 +62,8 @@ every ten seconds, and keeps waiting.
 	Ask only about this member, as a readiness probe must. It is ready when it is in the cluster, its four daemons serve, and the voters have confirmed its
 	start. With *--settled* it must also have no hints, owed repairs or refills, and with *--idle* no background work.
 
-	Once after each start, it must also be reached by the members that it reaches, whose DNS caches may have its old address. Members before 0.6.0, and those that reach no
-	majority, do not count. Later failures of others never make it unready.
+	Once after each start, it must also be reached by the members that it reaches, whose DNS caches may have its old address. Members
+	that reach no majority do not count. Later failures of others never make it unready.
 
 *--self*
 	Like *--member*, for the member whose settings are in *--config*. Only its process on this host is asked, wherever its name leads. *--member* does the same
@@ -90,7 +90,7 @@ every ten seconds, and keeps waiting.
 	The timeout ended first, or no coordinator answered.
 
 *2*
-	Bad usage or settings, or *--idle* has met a member before 0.4.0, which does not report its background work.
+	Bad usage or settings.
 
 ; include exit-denied
 

@@ -122,7 +122,7 @@ delays those changes by up to five seconds.
 	in a data centre without replicas.
 
 *3*
-	The watch could not begin: the cluster is unavailable, or the coordinator has too many watchers or is older than 0.3.0.
+	The watch could not begin: the cluster is unavailable, or the coordinator has too many watchers.
 	A watch has begun once a coordinator has accepted it. If it then cannot read a key, it warns and keeps trying, so wait for
 	_synced_ before you use the state.
 
@@ -133,10 +133,8 @@ delays those changes by up to five seconds.
 
 # LIMITS
 
-- The members and the coordinators need version 0.3.0 or newer. An older member reports no changes.
 - A key that was read from fallbacks alone is read again every five seconds, until a replica answers. That covers up to 1,000
   keys; a further one may show an old value until its next change.
-- A coordinator before 0.6.0 does not notice that a partition's replicas are unreachable while it reaches half of the members.
 - A watch can name up to 1,000 keys. A prefix may cover any number.
 - A coordinator serves up to 1,024 watchers, with 16 MiB of requests. When it is full, clients with different names get equal
   shares. A kv-node holds up to 4,096 waiting polls, with 8 MiB together.
