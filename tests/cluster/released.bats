@@ -39,7 +39,9 @@ assert_contents() {
   grep -q '"placement"' "$1/keyspaces" || filter+=' | del(.placement)'
   assert_same "$1/keyspaces" "$filter" print_keyspaces
   mapfile -t names < <(jq -r .name "$1/keyspaces")
-  assert_same "$1/records" "$filter" print_records "${names[@]}"
+  # Where the clock is behind the archive's, its expired keys are still there.
+  local alive='select((.key | endswith("/expired")) and .expiry > (now | todate) | not)'
+  assert_same "$1/records" "$alive | $filter" print_records "${names[@]}"
   [[ ! -e $1/clients ]] || assert_same "$1/clients" . print_clients
 }
 
