@@ -67,10 +67,9 @@ kv::Status check(const Words& words) {
     return usage("--read-only and --read-write exclude each other");
   if (words.protect && words.unprotect)
     return usage("--protect and --unprotect exclude each other");
-  if (wanted.has_transactions && action != "create" && action != "alter")
+  if (wanted.needs_transactions && action != "create" && action != "alter")
     return usage("--transactions works only with create and alter");
-  if (words.no_transactions && (action != "alter" || wanted.has_transactions))
-    return usage("--no-transactions works only with alter, and without --transactions");
+  if (words.no_transactions) return usage(kv::kTransactionsStay);
   if (words.yes && !removes) return usage("--yes works only with empty and drop");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + " is not a kind: use ap or cp");
@@ -91,12 +90,11 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
   if (words.keyspace.strict || words.sloppy) change.strict = words.keyspace.strict;
   if (words.read_only || words.read_write) change.is_read_only = words.read_only;
   if (words.protect || words.unprotect) change.is_protected = words.protect;
-  if (words.keyspace.has_transactions) change.transactions = kv::TransactionMode::on;
-  if (words.no_transactions) change.transactions = kv::TransactionMode::off;
+  change.needs_transactions = words.keyspace.needs_transactions;
   if (change.is_empty())
     return kv::fail(kv::ErrorKind::invalid,
                     "alter needs something to change: use --n, --placement, --r, --w, --strict, "
-                    "--sloppy, --ttl, --bytes-max, --transactions, --no-transactions, --read-only, "
+                    "--sloppy, --ttl, --bytes-max, --read-only, "
                     "--read-write, --protect or --unprotect");
   KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
   KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
@@ -191,7 +189,7 @@ std::vector<kv::ActionHelp> keyspace_actions() {
          "--strict: count only a key's own replicas, and no fallbacks",
          "--ttl: values expire after this time, unless their put has its own",
          "--bytes-max: refuse to grow beyond this size of one replica; 0 means no limit",
-         "--transactions: allow kv-txn and kv-get --snapshot; the kind must be cp"});
+         "--transactions: not needed, as every cp keyspace has them"});
     return options;
   };
   const std::string yes = "--yes: do not ask for confirmation; required without a terminal";
@@ -208,8 +206,7 @@ std::vector<kv::ActionHelp> keyspace_actions() {
             "--group-fields: a group ends with the N-th separator (1)",
             "--if-absent: succeed if the keyspace exists with these settings"}),
        {{"kv-keyspace create sessions --strict --ttl 1h", "values are never stale, and expire"},
-        {"kv-keyspace create accounts --kind cp --transactions --if-absent",
-         "for a script that may run twice"}}},
+        {"kv-keyspace create accounts --kind cp --if-absent", "for a script that may run twice"}}},
       {"alter",
        "NAME",
        "Change a keyspace's settings",
@@ -217,9 +214,7 @@ std::vector<kv::ActionHelp> keyspace_actions() {
        "same N\nand placement.",
        with_common(
            {"--n: raise the number of replicas, or lower it by giving up those of dead members",
-            "--sloppy: count fallbacks again",
-            "--no-transactions: refuse transactions, and wait for the last ones to end",
-            "--read-only: refuse all puts and deletes",
+            "--sloppy: count fallbacks again", "--read-only: refuse all puts and deletes",
             "--read-write: accept puts and deletes again",
             "--protect: refuse to drop or empty the keyspace",
             "--unprotect: allow dropping and emptying again"}),
@@ -281,11 +276,11 @@ int main(int argc, char** argv) {
                    &words.group_by},
                   {"--group-fields", "N", "create: that prefix ends with the N-th separator (1)",
                    &words.group_fields},
-                  {"--transactions", "", "create, alter: allow transactions in a cp keyspace",
-                   &words.keyspace.has_transactions},
+                  {"--transactions", "", "create, alter: not needed, as every cp keyspace has them",
+                   &words.keyspace.needs_transactions},
                   {"--if-absent", "", "create: succeed if the keyspace exists with these settings",
                    &words.if_absent},
-                  {"--no-transactions", "", "alter: refuse transactions again",
+                  {"--no-transactions", "", "alter: an error, as they cannot be turned off",
                    &words.no_transactions},
                   {"--sloppy", "", "alter: count fallbacks again", &words.sloppy},
                   {"--read-only", "", "alter: refuse all puts and deletes", &words.read_only},

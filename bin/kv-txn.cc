@@ -26,7 +26,7 @@ int main(int argc, char** argv) {
                    {"kv-txn --jsonl <changes",
                     R"(lines such as {"key":"a","if_absent":true,"value":"1"})"}},
       .notes =
-          "It needs a keyspace made with --kind cp --transactions. CMD runs again if a key changes "
+          "It needs a keyspace made with --kind cp. CMD runs again if a key changes "
           "meanwhile.\n"
           "Exit: 0 stored, 3 unavailable, 4 unknown, 5 a condition failed, 8 the filter failed.",
   };

@@ -106,7 +106,7 @@ spec:
             - -ec
             - |
               kv-wait --ready --timeout 10m
-              kv-keyspace show redis 2>/dev/null || kv-keyspace create redis --kind cp --transactions
+              kv-keyspace show redis 2>/dev/null || kv-keyspace create redis --kind cp
               key=`kv-access public-key --config /keys/redis/kv.toml`
               kv-access list | grep -qF -e "$key" ||
                 kv-access add redis --role write --keyspace-only redis --public-key "$key" --if-absent

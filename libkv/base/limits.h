@@ -25,8 +25,6 @@ inline constexpr Duration timestamp_ahead_max = 60s;
 
 // Transactions.
 inline constexpr size_t transaction_keys_max = 1024;
-/// This limit applies to a keyspace without Keyspace::has_large_transactions.
-inline constexpr size_t small_transaction_keys_max = 128;
 /// The default limit on the keys and values in a request, and on the values in its reply.
 inline constexpr size_t transaction_bytes_max = 4u << 20;
 /// The same for any value_bytes_max. The largest value always fits, and so does a frame.

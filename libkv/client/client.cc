@@ -282,7 +282,7 @@ void Client::perform(uint64_t number, ClientActions&& actions) {
   if (actions.send) send(number, std::move(*actions.send));
 }
 
-/// A fallback deadline may be distant, and coordinators before 0.6.0 ignore it. If TCP delivered
+/// A fallback deadline may be distant. If TCP delivered
 /// such a try long after its retry has succeeded, it could replace later writes. The rounds of a cp
 /// key never make a change twice.
 void Client::withdraw_tries_without_deadline(const Request& request, const ClientReply& reply) {

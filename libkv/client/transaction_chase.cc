@@ -14,7 +14,6 @@ constexpr Duration kChasePollInterval = 100ms;
 /// The same when all keys have been read, and transactions may be waiting.
 constexpr Duration kFinalPollInterval = 2ms;
 constexpr uint64_t kChaseGetBytesMax = 16U << 20;
-constexpr unsigned kOutdatedPollsMax = 5;
 /// A member that is silent for so long is taken for lost.
 constexpr Duration kSilenceMax = 3s;
 
@@ -110,9 +109,6 @@ void TransactionChase::send_poll(msg::IntentPoll kind, ChaseActions* actions) {
   msg::ClientScan poll;
   poll.keyspace = settings_.keyspace;
   poll.time_left = settings_.timeout;
-  // An older coordinator may answer with a page.
-  poll.keys_only = true;
-  poll.records_max = 1;
   poll.watch = ask_;
   poll.intents = kind;
   poll_ = ++last_number_;
@@ -128,11 +124,6 @@ void TransactionChase::on_poll(msg::ScanDone done, Instant now, ChaseActions* ac
     obstacle_ = "the members could not be polled: " + done.detail;
     if (phase_ == Phase::beginning) begin_scan({}, actions);
     return;
-  }
-  if (!done.intents.is_known) {
-    // With routing, another id leads to another coordinator.
-    ask_.watcher += ask_.watcher == UINT64_MAX ? 2 : 1;
-    return note_outdated("the coordinator runs a version before 0.5.0: upgrade it", actions);
   }
   if (ask_.keyspace != 0 && ask_.keyspace != done.keyspace)
     return end("the keyspace was emptied or recreated meanwhile", actions);
@@ -186,17 +177,11 @@ bool TransactionChase::is_unbroken(MemberNumber member, const Partition& partiti
 void TransactionChase::check_partitions(const msg::IntentNews& news, Instant now,
                                         ChaseActions* actions) {
   const auto has_answered = [&](MemberNumber member) { return contains(news.answered, member); };
-  const auto is_current = [&](MemberNumber member) { return !contains(news.outdated, member); };
   const bool is_patient = !uncovered_since_ || now < *uncovered_since_ + kSilenceMax;
   bool is_covered = !partitions_.empty();
   std::vector<PartitionId> unknown;
   for (size_t id = 0; id < partitions_.size(); ++id) {
     const Partition& partition = partitions_[id];
-    if (!has_majority(partition.replicas, is_current))
-      return note_outdated("member " +
-                               std::to_string(news.outdated.empty() ? 0 : news.outdated[0]) +
-                               " runs a version before 0.5.0: upgrade all members",
-                           actions);
     const auto is_trusted = [&](MemberNumber member) { return is_unbroken(member, partition); };
     const auto counts = [&](MemberNumber each) { return has_answered(each) && is_trusted(each); };
     if (has_majority(partition.replicas, counts)) continue;
@@ -205,7 +190,6 @@ void TransactionChase::check_partitions(const msg::IntentNews& news, Instant now
         !(is_patient && has_majority(partition.replicas, is_trusted)))
       unknown.push_back(static_cast<PartitionId>(id));
   }
-  outdated_polls_ = 0;
   if (phase_ != Phase::chasing) return;
   if (is_covered) {
     uncovered_since_.reset();
@@ -218,11 +202,6 @@ void TransactionChase::check_partitions(const msg::IntentNews& news, Instant now
                   ? "too few members have answered, or they have just started: see kv-status"
                   : "partitions kept moving, or members kept restarting: see kv-status";
   if (!unknown.empty()) begin_scan(std::move(unknown), actions);
-}
-
-void TransactionChase::note_outdated(std::string why, ChaseActions* actions) {
-  obstacle_ = std::move(why);
-  if (++outdated_polls_ >= kOutdatedPollsMax) end(obstacle_, actions);
 }
 
 void TransactionChase::begin_scan(std::vector<PartitionId> partitions, ChaseActions* actions) {

@@ -83,7 +83,6 @@ class TransactionChase {
   void take_news(msg::ScanDone& done);
   void check_partitions(const msg::IntentNews& news, Instant now, ChaseActions* actions);
   bool is_unbroken(MemberNumber member, const Partition& partition) const;
-  void note_outdated(std::string why, ChaseActions* actions);
   void begin_scan(std::vector<PartitionId> partitions, ChaseActions* actions);
   void end(std::string why, ChaseActions* actions);
 
@@ -100,7 +99,6 @@ class TransactionChase {
   Instant next_poll_{};
   bool is_final_poll_ = false;  // No read was due or under way when it was sent.
   bool wants_pause_ = false, has_paused_ = false;
-  unsigned outdated_polls_ = 0;
   std::vector<Partition> partitions_;
   std::map<MemberNumber, uint64_t> unbroken_since_;  // The poll at which its list has begun.
   std::optional<Instant> uncovered_since_;

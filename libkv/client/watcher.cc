@@ -85,7 +85,6 @@ void Watcher::on_tick(Instant now, WatcherActions* actions) {
     ask_.refuses_shortage = now < search_until_;
     if (has_begun_) poll.time_left = ask_.refuses_shortage ? kSearchPollTime : kPollTime;
     polled_at_ = now;
-    poll.records_max = 1;  // An older coordinator takes it for a plain scan.
     poll.watch = ask_;
     poll_.number = send(std::move(poll), actions);
   }
@@ -134,10 +133,6 @@ bool Watcher::note_failure(Answer answer, const std::string& detail, WatcherActi
 }
 
 void Watcher::on_poll(msg::ScanDone done, Instant now, WatcherActions* actions) {
-  if (done.answer == Answer::ok && !done.watch.is_watch) {
-    done.answer = Answer::unavailable;
-    done.detail = "the coordinator is of a version before 0.3.0, which has no watches: upgrade it";
-  }
   const bool fails = note_failure(done.answer, done.detail, actions);
   poll_ = {0, fails ? now + kRetryPause : now, fails};
   if (fails && ask_.refuses_shortage) {

@@ -31,6 +31,8 @@ constexpr uint64_t kProtectedFlag = 8;
 constexpr uint64_t kIntentsFlag = 16;
 constexpr uint64_t kTransactionsEndFlag = 32;
 constexpr uint64_t kLargeIntentsFlag = 64;
+constexpr uint64_t kTransactionFlags = kIntentsFlag | kLargeIntentsFlag;
+constexpr Release kUnrecordedRelease = 6;
 constexpr uint64_t kMemberMax = UINT16_MAX;
 
 void encode_cluster_id(const ClusterId& id, MsgpackWriter& writer) {
@@ -227,6 +229,11 @@ Placement decode_placement(MsgpackReader& reader) {
   return placement;
 }
 
+uint64_t transaction_flags(const Keyspace& keyspace) {
+  if (keyspace.kind != KeyspaceKind::cp) return 0;
+  return keyspace.old_transaction_flags.value_or(kTransactionFlags);
+}
+
 void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   const bool has_limit = keyspace.bytes_max != 0;
   const bool has_groups = keyspace.groups.any() || has_limit;
@@ -244,9 +251,7 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   writer.unsigned_integer(
       (keyspace.strict ? kStrictFlag : 0) | (keyspace.last_write_wins ? kLastWriteWinsFlag : 0) |
       (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0) |
-      (keyspace.may_have_intents() ? kIntentsFlag : 0) |
-      (keyspace.has_large_transactions ? kLargeIntentsFlag : 0) |
-      (keyspace.transactions == TransactionMode::ending ? kTransactionsEndFlag : 0));
+      transaction_flags(keyspace));
   writer.integer(keyspace.ttl.count());
   writer.unsigned_integer(keyspace.created);
   if (!has_quorums) return;
@@ -276,10 +281,9 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   keyspace.last_write_wins = (flags & kLastWriteWinsFlag) != 0;
   keyspace.is_read_only = (flags & kReadOnlyFlag) != 0;
   keyspace.is_protected = (flags & kProtectedFlag) != 0;
-  if ((flags & kIntentsFlag) != 0)
-    keyspace.transactions =
-        (flags & kTransactionsEndFlag) != 0 ? TransactionMode::ending : TransactionMode::on;
-  keyspace.has_large_transactions = keyspace.may_have_intents() && (flags & kLargeIntentsFlag) != 0;
+  const uint64_t stored = flags & (kTransactionFlags | kTransactionsEndFlag);
+  if (stored != transaction_flags(keyspace))
+    keyspace.old_transaction_flags = static_cast<uint8_t>(stored);
   keyspace.ttl = Duration(reader.integer());
   keyspace.created = reader.unsigned_integer();
   if (extra >= kQuorumFields) {
@@ -351,16 +355,20 @@ std::vector<T> decode_list(MsgpackReader& reader, T (*decode)(MsgpackReader&), s
 std::string encode_map(const ClusterMap& map) {
   MsgpackWriter writer;
   // Later fields are there as far as one of them says something.
-  const bool has_revoked = !map.revoked_keys.empty();
+  const bool has_release = map.release != kUnrecordedRelease;
+  const bool has_revoked = !map.revoked_keys.empty() || has_release;
   const bool has_paused = map.moves_paused || has_revoked;
   const bool has_dropped = !map.dropped.empty() || has_paused;
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) + (has_paused ? 1 : 0) +
-               (has_revoked ? 1 : 0));
-  writer.unsigned_integer(map.has_large_transactions() ? kMapFormatWithLargeIntents
-                          : map.may_have_intents()     ? kMapFormatWithIntents
-                          : map.has_key_groups()       ? kMapFormatWithGroups
-                                                       : kMapFormat);
+               (has_revoked ? 1 : 0) + (has_release ? 1 : 0));
+  const bool has_large_intents = std::ranges::any_of(map.keyspaces, [](const Keyspace& each) {
+    return (transaction_flags(each) & kLargeIntentsFlag) != 0;
+  });
+  writer.unsigned_integer(has_large_intents        ? kMapFormatWithLargeIntents
+                          : map.may_have_intents() ? kMapFormatWithIntents
+                          : map.has_key_groups()   ? kMapFormatWithGroups
+                                                   : kMapFormat);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -376,6 +384,7 @@ std::string encode_map(const ClusterMap& map) {
   if (has_paused) writer.boolean(map.moves_paused);
   if (has_revoked) writer.array(map.revoked_keys.size());
   for (const uint64_t fingerprint : map.revoked_keys) writer.unsigned_integer(fingerprint);
+  if (has_release) writer.unsigned_integer(map.release);
   return writer.take();
 }
 
@@ -410,6 +419,11 @@ Result<ClusterMap> decode_map(BytesView bytes) {
     --extra;
     map.revoked_keys.resize(reader.array(1, ClusterMap::kRevokedKeysMax));
     for (uint64_t& fingerprint : map.revoked_keys) fingerprint = reader.unsigned_integer();
+  }
+  map.release = kUnrecordedRelease;
+  if (extra > 0) {
+    --extra;
+    map.release = static_cast<Release>(reader.unsigned_integer(UINT8_MAX));
   }
   reader.skip(extra);
   KV_TRY(reader.finish("cluster map"));

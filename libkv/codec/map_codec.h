@@ -9,8 +9,8 @@
 //
 //   map        [1 to 4, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason]
-//                then the clients, the dropped keyspaces, whether moves are paused, and the revoked
-//                keys, as far as one is set
+//                then the clients, the dropped keyspaces, whether moves are paused, the revoked
+//                keys, and the members' release (6 if absent), as far as one is set
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
 //                then `grows` and the target N, as far as one of them is set

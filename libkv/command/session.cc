@@ -18,7 +18,6 @@ Result<CurveKeys> member_keys() {
   return settings.has("key_file") ? keys_in(settings.text("key_file")) : CurveKeys();
 }
 
-/// An older member goes by the time that is left.
 void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
   set_expiry(instant, clock_->wall(), put);
 }

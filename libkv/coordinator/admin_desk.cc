@@ -428,7 +428,8 @@ Report AdminDesk::cluster() const {
   Report report = Report::object();
   report.set("cluster", map.cluster.to_hex()).set("epoch", map.epoch);
   report.set("partitions", map.partitions()).set("reason", map.reason);
-  report.set("asked_member", self_.number).set("capabilities", watch_.capabilities());
+  report.set("asked_member", self_.number).set("capabilities", kOwnCapabilities);
+  report.set("release", release_text(map.release));
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
   report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().expiry_time())));
@@ -450,6 +451,11 @@ Report AdminDesk::cluster() const {
     for (int d = 0; d < kDaemonKinds; ++d)
       daemons.set(to_string(static_cast<DaemonKind>(d)), (liveness.daemons_up & (1u << d)) != 0);
     row.set("daemons", std::move(daemons));
+    if (is_too_old(liveness.release)) {
+      row.set("too_old", true);
+    } else if (liveness.release != 0) {
+      row.set("release", release_text(liveness.release));
+    }
     if ((liveness.daemons_up & kSettingsDiffer) != 0) row.set("settings_differ", true);
     row.set("endpoint", member.endpoint(DaemonKind::coordinator));
     size_t owned = 0;
@@ -473,17 +479,7 @@ Report AdminDesk::cluster() const {
 
 Report AdminDesk::encoded_map() const {
   Report report = Report::object().set("map", encode_map(*watch_.map()));
-  if (watch_.map()->may_have_intents()) {
-    // Commands of 0.4.0 read "whole_map", and refuse format 4. Older ones read "map", and refuse
-    // format 3. The voters restore the flags in what such commands propose.
-    ClusterMap for_older = *watch_.map();
-    if (for_older.has_large_transactions()) report.set("map_4", encode_map(for_older));
-    for (Keyspace& keyspace : for_older.keyspaces) keyspace.has_large_transactions = false;
-    report.set("whole_map", encode_map(for_older));
-    for (Keyspace& keyspace : for_older.keyspaces) keyspace.transactions = TransactionMode::off;
-    report.set("map", encode_map(for_older));
-  }
-  report.set("member", self_.number).set("capabilities", watch_.capabilities());
+  report.set("member", self_.number).set("capabilities", kOwnCapabilities);
   return report;
 }
 

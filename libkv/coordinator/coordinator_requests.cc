@@ -300,7 +300,7 @@ void CoordinatorService::begin_step(PeerId coordinator, msg::TxnStep&& step, Ins
 void CoordinatorService::pause_transactions(const msg::PauseTransactions& request, Instant now,
                                             bool is_passed_on) {
   const Keyspace* keyspace = watch_.map() ? watch_.map()->keyspace(request.keyspace) : nullptr;
-  if (keyspace == nullptr || !keyspace->may_have_intents()) return;
+  if (keyspace == nullptr || keyspace->kind != KeyspaceKind::cp) return;
   if (!transactions_.pause(request, now, is_passed_on) || is_passed_on) return;
   for (const MemberInfo& member : watch_.map()->members) {
     if (member.number == self_.number) continue;

@@ -31,8 +31,7 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
   if (const Report* separator = arguments.find("group_by"))
     wanted.groups.separator = separator->as_text().value_or("");
   wanted.groups.fields = number(arguments, "group_fields").value_or(1);
-  wanted.has_transactions = flag(arguments, "transactions");
-  wanted.has_large_transactions = flag(arguments, "large_transactions");
+  wanted.needs_transactions = flag(arguments, "transactions");
   wanted.bytes_max = number(arguments, "bytes_max").value_or(0);
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
@@ -59,9 +58,7 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   if (keyspace.bytes_max != 0) report.set("bytes_max", keyspace.bytes_max);
   if (keyspace.is_read_only) report.set("read_only", true);
   if (keyspace.is_protected) report.set("protected", true);
-  if (keyspace.transactions == TransactionMode::on) report.set("transactions", true);
-  if (keyspace.transactions == TransactionMode::ending) report.set("transactions_ending", true);
-  if (keyspace.has_large_transactions) report.set("large_transactions", true);
+  if (keyspace.has_transactions()) report.set("transactions", true).set("large_transactions", true);
   if (keyspace.groups.any())
     report.set("group_by", keyspace.groups.separator).set("group_fields", keyspace.groups.fields);
   if (placement == nullptr) return report;

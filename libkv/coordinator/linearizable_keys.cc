@@ -58,19 +58,15 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
   const auto no = [&](Answer answer, std::string detail) {
     return Refuse<msg::PutDone>{client, request.id, answer, std::move(detail)};
   };
-  if (keyspace.transactions != TransactionMode::on)
-    return no(Answer::invalid,
-              "keyspace " + keyspace.name + " has no transactions: " +
-                  (keyspace.kind == KeyspaceKind::cp
-                       ? "kv-keyspace alter " + keyspace.name + " --transactions allows them"
-                       : "use one made with kv-keyspace create NAME --kind cp --transactions"));
+  if (keyspace.kind != KeyspaceKind::cp)
+    return no(Answer::invalid, "keyspace " + keyspace.name +
+                                   " has no transactions: use one made with kv-keyspace create "
+                                   "NAME --kind cp");
+  if (!keyspace.has_transactions())
+    return no(Answer::unavailable, "the voters have not turned on transactions in keyspace " +
+                                       keyspace.name + " yet: see kv-status");
   if (const Status valid = check_transaction(request, value_bytes_max); !valid)
     return no(Answer::invalid, valid.error().what);
-  if (const Status small =
-          keyspace.has_large_transactions ? Status() : check_small_transaction(request);
-      !small)
-    return no(Answer::invalid, small.error().what + " until kv-keyspace alter " + keyspace.name +
-                                   " --transactions is run with all members upgraded");
   if (writes(request) && keyspace.is_read_only)
     return no(Answer::denied, read_only_text(keyspace.name));
   if (writes(request) && request.put.client == 0)
@@ -101,9 +97,6 @@ LinearizableKeys::Next LinearizableKeys::run(PeerId client, RegisterRequest requ
   const Keyspace* keyspace = shared_.watch.map()->keyspace(request.keyspace_id);
   if (keyspace == nullptr || keyspace->kind != KeyspaceKind::cp)
     return refuse_outdated(client, request);
-  if (request.verb() == ChangeVerb::lock && !keyspace->may_have_intents())
-    return Replies{
-        {client, refusal_of(request, Answer::unavailable, "the keyspace has no transactions", {})}};
   request.keyspace = keyspace->name;
   // In a round, a read gets its turn between two locks. On its own it could meet one after the
   // other.

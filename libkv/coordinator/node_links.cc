@@ -10,7 +10,7 @@ namespace {
 
 /// Between looks at which kv-nodes' clocks are to be asked for.
 constexpr Duration kClockInterval = 1s;
-/// Marks a Hello as a trial, because a kv-node before 0.6.0 does not return the padding.
+/// Marks a Hello as a trial.
 constexpr msg::RequestId kTrialId = 2;
 
 }  // namespace

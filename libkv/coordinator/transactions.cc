@@ -295,9 +295,7 @@ bool Transactions::finishes_refused_work(const ClusterMap& map) const {
     const Keyspace* keyspace = map.keyspace(running.keyspace);
     if (keyspace == nullptr) continue;
     if (const auto* driver = std::get_if<TransactionDriver>(&running.machine)) {
-      if (keyspace->transactions != TransactionMode::on ||
-          (keyspace->is_read_only && writes(driver->request())))
-        return true;
+      if (keyspace->is_read_only && writes(driver->request())) return true;
     } else if (const auto* settler = std::get_if<IntentSettler>(&running.machine)) {
       for (const Request& each : settling_.at(settler->attempt()).waiting)
         if (keyspace->is_read_only && each.request.verb() == ChangeVerb::put) return true;

@@ -206,7 +206,6 @@ void WatchDesk::ask(uint64_t number, Source& source, Duration wait, WatchDeskAct
 
 void WatchDesk::take_intents(MemberNumber member, const msg::ChangesPolled& told, Poll* poll) {
   msg::IntentNews& news = poll->reply.intents;
-  if (!told.of_intents) return news.outdated.push_back(member);
   news.has_more = news.has_more || told.keys.size() >= thresholds.changes_page_keys ||
                   key_bytes_of(told.keys) >= thresholds.changes_page_bytes;
   if (told.lost) news.reset.push_back(member);

@@ -137,7 +137,7 @@ class Db {
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const;
 
   /// Reads 1 to 1,024 different keys as of one moment, lets `change` edit their values, and stores
-  /// all edits or none. The keyspace must be of `--kind cp --transactions`.
+  /// all edits or none. The keyspace must be of `--kind cp`.
   ///
   ///   db.transact({"a", "b"}, [](auto& v) { std::swap(v["a"], v["b"]); return kv::Status(); });
   ///

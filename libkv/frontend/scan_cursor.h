@@ -45,7 +45,7 @@ class ScanCursor {
 
  private:
   msg::ClientScan request_;
-  KeyspaceId keyspace_ = 0;  ///< As the first page had it; 0 from an older coordinator.
+  KeyspaceId keyspace_ = 0;  ///< As the first page had it.
   uint32_t doubtful_ = 0;
   uint64_t left_;  ///< Keys that are still wanted; 0 at the end of the range, too.
 };

@@ -15,10 +15,6 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   static constexpr Verb kVerbs[] = {
       {"status",
        [](GossipService& service, Instant at) { return Result<Report>(service.status(at)); }},
-      {"members",
-       [](GossipService& service, Instant) { return Result<Report>(service.members()); }},
-      {"map-history", [](GossipService& service, Instant) { return service.map_history(); },
-       Answer::io},
       {"known-members", [](GossipService& service, Instant) { return service.known_members(); },
        Answer::io},
       {"founder",
@@ -69,39 +65,10 @@ void GossipService::report_links(Report* status) const {
   for (const Endpoint& seed : settings_.seeds) (*status)["silent_seeds"].append(seed);
 }
 
-Report GossipService::members() const {
-  Report all = Report::array();
-  for (const auto& [member, seen] : detector_.liveness()) {
-    Report one = Report::object();
-    one.set("member", member).set("liveness", to_string(seen.liveness));
-    for (int kind = 0; kind < kDaemonKinds; ++kind) {
-      one.set(to_string(static_cast<DaemonKind>(kind)), seen.is_up(static_cast<DaemonKind>(kind)));
-    }
-    const MemberRow* row = detector_.table().find(member);
-    Report suspecters = Report::array();
-    for (size_t i = 0; row != nullptr && i < row->suspicions.size(); ++i) {
-      suspecters.append(row->suspicions[i].suspecter);
-    }
-    all.append(one.set("suspected_by", suspecters));
-  }
-  return all;
-}
-
 Result<Report> GossipService::known_members() {
   KV_ASSIGN(const std::set<MemberNumber> members, store_.known_members());
   Report all = Report::array();
   for (const MemberNumber member : members) all.append(member);
-  return all;
-}
-
-Result<Report> GossipService::map_history() {
-  KV_ASSIGN(const auto rows, store_.history());
-  Report all = Report::array();
-  for (const MapHistoryRow& row : rows) {
-    Report one = Report::object();
-    one.set("epoch", row.epoch).set("at_microseconds", microseconds_of(row.at));
-    all.append(one.set("reason", row.reason));
-  }
   return all;
 }
 

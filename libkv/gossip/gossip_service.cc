@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/gossip/machines/map_upgrade.h"
 #include "libkv/protocol/heartbeat_limits.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_settings.h"
+#include "libkv/ring/proposal_check.h"
 
 namespace kv {
 namespace {
@@ -70,7 +72,6 @@ GossipService::GossipService(Environment& environment, Transport& transport,
               actions),
       inquiry_({}, Random(environment.entropy()), contents.map),
       own_start_(self.number, std::move(contents.lineage), Random(environment.entropy())),
-      capabilities_(self.number, std::move(contents.capabilities)),
       board_({self.number}) {
   for (const Endpoint& seed : settings.seeds) seeds_.push_back(transport.connect(seed));
   if (!contents.map) {
@@ -82,8 +83,6 @@ GossipService::GossipService(Environment& environment, Transport& transport,
                                  : "asking the seeds"}});
     return;
   }
-  board_.assume_of_node(capabilities_.own());
-  detector_.announce(board_.capabilities());
   note_first_map();
   tell_if_given_up(*contents.map);
   tell_differences(*contents.map);
@@ -119,7 +118,7 @@ struct GossipService::Receiver {
   }
   void on(msg::Prepare&& prepare) {
     service.set_abstention(false);
-    if (service.would_misread_map(prepare.ballot.member)) service.voter_.abstain(true);
+    if (!service.may_lead(prepare.ballot.member)) service.voter_.abstain(true);
     service.voter_.on_prepare(prepare, asker(), actions);
     done();
   }
@@ -146,8 +145,8 @@ struct GossipService::Receiver {
   }
   void on(msg::Watch&& watch) {
     service.board_.on_watch(watch, asker(), service.news(now), now, actions);
-    // The heartbeat that reports an upgraded daemon as up must also have its new capabilities.
-    service.detector_.announce(service.board_.capabilities());
+    // The heartbeat that reports an upgraded daemon as up must also have its new release.
+    service.detector_.announce(service.board_.release());
     service.detector_.on_daemons_up(service.state_bits(), now, actions);
     done();
   }
@@ -156,12 +155,11 @@ struct GossipService::Receiver {
     done();
   }
   void on(msg::StartVote&& vote) {
-    if (service.judges(vote, epoch, asker(), actions))
-      service.starts_.on_vote(vote, asker(), actions);
+    if (service.judges(epoch, asker(), actions)) service.starts_.on_vote(vote, asker(), actions);
     done();
   }
   void on(msg::StoreVote&& store) {
-    if (service.judges(store.vote, epoch, asker(), actions))
+    if (service.judges(epoch, asker(), actions))
       service.starts_.on_vote(store.vote, asker(), actions, DaemonKind::gossip);
     done();
   }
@@ -169,12 +167,7 @@ struct GossipService::Receiver {
     service.starts_.on_records(records, actions);
     done();
   }
-  void on(msg::HelloDone&& answer) {
-    service.links_.on_answer(answer.member);
-    service.capabilities_.on_hello_done(answer);
-    service.look_at_capabilities(now, actions);
-    done();
-  }
+  void on(msg::HelloDone&& answer) { service.links_.on_answer(answer.member); }
   void on(msg::StartVoted&& voted) {
     service.inquiry_.on_voted(voted, actions);
     done();
@@ -187,8 +180,9 @@ struct GossipService::Receiver {
                                         service.spread_.epoch(), service.identity_.process()});
   }
   void on(msg::Hello&& hello) {
-    service.outbox_.add(from, service.identity_.introduce(hello.id, service.board_.capabilities(),
-                                                          service.spread_.epoch()));
+    service.outbox_.add(
+        from, service.identity_.introduce(hello.id, capabilities_of(service.board_.release()),
+                                          service.spread_.epoch()));
   }
   void on_malformed(const Malformed& request) const {
     refuse_malformed(request, from, service.outbox_);
@@ -199,21 +193,35 @@ struct GossipService::Receiver {
   }
 };
 
+struct GossipService::HeartbeatReceiver {
+  Receiver& receiver;
+
+  void on(msg::Heartbeats&& heartbeats) const { receiver.on(std::move(heartbeats)); }
+  void on_malformed(const Malformed&) const {}
+};
+
 void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
-  Receiver receiver{*this, from, now, {}, FrameParser(frame).head().epoch};
+  const FrameHead head = FrameParser(frame).head();
+  Receiver receiver{*this, from, now, {}, head.epoch};
   const uint64_t foreign = counters_.wrong_cluster;
-  dispatch(from, frame, now, identity_, directory_.cluster(), environment_.log, &counters_,
-           receiver);
+  const auto hand_to = [&](auto&& handler) {
+    dispatch(from, frame, now, identity_, directory_.cluster(), environment_.log, &counters_,
+             handler);
+  };
+  is_too_old(detector_.release_of(head.from)) ? hand_to(HeartbeatReceiver{receiver})
+                                              : hand_to(receiver);
   if (counters_.wrong_cluster == foreign) return;
   tell_own_cluster(from, frame);
-  const MemberNumber sender = FrameParser(frame).head().from;
-  if (sender == 0 || sender == self_.number || now < next_description_) return;
+  if (head.from == 0 || head.from == self_.number || now < next_description_) return;
   next_description_ = now + 1s;
   describe_cluster_to(from, false);
 }
 
 void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId asker, Instant now,
                                   GossipActions& actions) {
+  const Release release = heartbeats.rows.empty() ? detector_.release_of(heartbeats.from)
+                                                  : release_of(heartbeats.rows[0].capabilities);
+  if (is_too_old(release)) return detector_.on_heartbeats(heartbeats, now, actions);
   spread_.on_heard(heartbeats.from, asker, heartbeats.epoch, now, actions);
   if (identity_.is_displaced() || !spread_.held()) return;
   // A member that the map does not lead to hears no heartbeats: only a reply tells it of a newer
@@ -230,11 +238,10 @@ void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId ask
 }
 
 /// A start is judged only once its member has this voter's map, which may declare it dead or give
-/// its number to another machine. Older versions show no names, and are judged at once.
-bool GossipService::judges(const msg::StartVote& vote, Epoch epoch, AskerId asker,
-                           GossipActions& actions) const {
+/// its number to another machine.
+bool GossipService::judges(Epoch epoch, AskerId asker, GossipActions& actions) const {
   if (identity_.is_displaced()) return false;
-  if (vote.names.empty() || epoch >= spread_.epoch()) return true;
+  if (epoch >= spread_.epoch()) return true;
   actions.push_back(ReplyTo{asker, msg::Heartbeats{self_.number, spread_.epoch(), {}}});
   return false;
 }
@@ -254,7 +261,7 @@ void GossipService::on_tick(Instant now) {
   const Duration pause = now - std::exchange(ticked_at_, now) - limits::heartbeat_interval;
   if (pause > Duration::zero()) board_.forgive(pause, now);
   board_.on_tick(now);
-  detector_.announce(board_.capabilities());
+  detector_.announce(board_.release());
   detector_.on_daemons_up(state_bits(), now, actions);
   detector_.on_tick(now, actions);
   spread_.on_tick(now, actions);
@@ -270,10 +277,12 @@ void GossipService::on_tick(Instant now) {
     show_own_start(now, actions);
     name_own_store(now, actions);
     confirm_addresses(now, actions);
+    upgrade_map(now, actions);
     ask_for_known_members(now);
   }
   perform(std::exchange(actions, {}), now);
-  look_at_capabilities(now, actions);
+  for (WaitingProposal& proposal : std::exchange(waiting_proposals_, {}))
+    vet(std::move(proposal), now, actions);
   perform(std::move(actions), now);
 }
 
@@ -298,26 +307,27 @@ void GossipService::on_known_members(const Report& members) {
   if (!store_failed_) (void)store_.add_known_members(numbers);
 }
 
-void GossipService::look_at_capabilities(Instant now, GossipActions& actions) {
-  if (!spread_.held()) return;
-  // A voter whose disk has failed still checks proposals, so the table must stay current in memory.
-  GossipActions changes;
-  if (capabilities_.look(detector_.table(), board_.capabilities(), now, changes))
-    own_start_.show_again();
-  perform(std::move(changes), now);
-  for (WaitingProposal& proposal : std::exchange(waiting_proposals_, {}))
-    vet(std::move(proposal), now, actions);
+void GossipService::upgrade_map(Instant now, GossipActions& actions) {
+  constexpr Duration kPauseMin = 500ms, kPauseMax = 30s;
+  if (!spread_.held() || store_failed_ || !own_start_.is_judged() || now < next_upgrade_) return;
+  std::optional<ClusterMap> next = upgraded_map(*spread_.held(), detector_.liveness());
+  // A voter of the previous release may refuse or weaken the change for a long time.
+  upgrade_pause_ = next ? std::clamp(2 * upgrade_pause_, kPauseMin, kPauseMax) : kPauseMin;
+  next_upgrade_ = now + upgrade_pause_;
+  if (!next) return;
+  propose({environment_.entropy(), kNamingInterval,
+           std::make_shared<const ClusterMap>(std::move(*next)), kOwnCapabilities},
+          AskerId::nobody, now, actions);
 }
 
 void GossipService::set_abstention(bool is_own_proposal) {
   voter_.abstain(identity_.is_displaced() ? !is_own_proposal : !own_start_.is_judged());
 }
 
-/// True if the member's version skips fields of the present map. It gets no promise, as the map
-/// that it would propose lacks them.
-bool GossipService::would_misread_map(MemberNumber leader) const {
-  return spread_.held() &&
-         capabilities_.lacks(leader, capabilities_in_use(*spread_.held()) & kBitsOfSkippedFields);
+/// A member that is too old would drop fields of the map, so it must first have shown its release.
+bool GossipService::may_lead(MemberNumber member) const {
+  const MemberRow* row = detector_.table().find(member);
+  return row == nullptr || row->release() >= kOldestServedRelease;
 }
 
 /// The other daemons, and members that kv-recover has not seen, take only a map of a newer epoch.
@@ -376,11 +386,7 @@ bool GossipService::perform_one(const GossipAction& action, Instant now, GossipA
 void GossipService::send(const Send& send, Instant now, GossipActions& more) {
   if (send.to == self_.number) return take_own(send.message, now, more);
   if (identity_.is_displaced() && std::holds_alternative<msg::Heartbeats>(send.message)) return;
-  const auto* store = std::get_if<msg::StoreVote>(&send.message);
-  if (store == nullptr || !capabilities_.judges_no_stores(send.to))
-    return transmit(peer_of(send), send.message, now);
-  // A voter of an older version would never answer. It counts as one that knows no start.
-  more.push_back(ReplyTo{AskerId::nobody, msg::StartVoted{store->vote.id, send.to, true}});
+  transmit(peer_of(send), send.message, now);
 }
 
 void GossipService::transmit(Addressee to, const GossipMessage& message, Instant now) {
@@ -483,21 +489,33 @@ void GossipService::take_own(const GossipMessage& message, Instant now, GossipAc
 
 void GossipService::vet(WaitingProposal proposal, Instant now, GossipActions& actions) {
   constexpr size_t kWaitingMax = 16;
+  // A newer map comes within a few heartbeats.
+  constexpr Duration kLongestWait = 1500ms;
   msg::Propose& asked = proposal.propose;
   const MapPointer& held = spread_.held();
   if (!held || !asked.map || asked.map->cluster != held->cluster)
     return propose(asked, proposal.asker, now, actions);
-  ProposalVetting::Verdict verdict;
-  if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now)) {
-    verdict = {Answer::no_map, identity_.why_displaced(now)};
-  } else {
-    verdict = vetting_.vet(*held, asked, now - proposal.came,
-                           waiting_proposals_.size() < kWaitingMax, now);
+  const auto refuse = [&](Answer answer, std::string why) {
+    actions.push_back(
+        ReplyTo{proposal.asker, msg::Proposed{asked.id, answer, held->epoch, std::move(why)}});
+  };
+  if (identity_.is_displaced() && !identity_.may_propose(*asked.map, now))
+    return refuse(Answer::no_map, identity_.why_displaced(now));
+  const Duration waited = now - proposal.came;
+  if (asked.map->epoch > held->epoch + 1) {
+    if (waiting_proposals_.size() < kWaitingMax &&
+        waited < std::min(kLongestWait, asked.time_left / 2))
+      return waiting_proposals_.push_back(std::move(proposal));
+    return refuse(Answer::unavailable, "epoch " + std::to_string(held->epoch) + " is the one held");
   }
-  if (verdict.waits) return waiting_proposals_.push_back(std::move(proposal));
-  if (verdict.answer == Answer::ok) return propose(asked, proposal.asker, now, actions);
-  actions.push_back(ReplyTo{proposal.asker, msg::Proposed{asked.id, verdict.answer, spread_.epoch(),
-                                                          std::move(verdict.detail)}});
+  // For an earlier epoch, the proposer only reports which map was decided.
+  if (asked.map->epoch > held->epoch) {
+    Result<ClusterMap> vetted = vetted_proposal(*held, *asked.map, release_of(asked.capabilities));
+    if (!vetted) return refuse(Answer::invalid, vetted.error().what);
+    asked.map = std::make_shared<const ClusterMap>(std::move(*vetted));
+    asked.time_left = std::max<Duration>(asked.time_left - waited, 1ms);
+  }
+  propose(asked, proposal.asker, now, actions);
 }
 
 // A voter leads it (even one that may not vote itself), and so does whoever is asked for the first

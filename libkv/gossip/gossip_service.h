@@ -9,6 +9,8 @@
 // forgotten its promises. A displaced kv-gossip (identity.h) sends no heartbeats and judges
 // nothing, and its only vote is for the map that gives it its new address.
 //
+// Of a member whose release is too old it takes only the heartbeat, which shows when that ends.
+//
 // After a failed commit it goes on gossiping, but neither votes nor records starts. If the commit
 // stored nothing (a full disk, no free descriptor), it is retried, and the actions behind it wait.
 // After any other failure, voting resumes only with a restart.
@@ -21,13 +23,11 @@
 #include "libkv/base/environment.h"
 #include "libkv/gossip/gossip_store.h"
 #include "libkv/gossip/liveness_log.h"
-#include "libkv/gossip/machines/capability_table.h"
 #include "libkv/gossip/machines/failure_detector.h"
 #include "libkv/gossip/machines/link_check.h"
 #include "libkv/gossip/machines/map_register.h"
 #include "libkv/gossip/machines/map_spread.h"
 #include "libkv/gossip/machines/proposal_relay.h"
-#include "libkv/gossip/machines/proposal_vetting.h"
 #include "libkv/gossip/machines/start_registry.h"
 #include "libkv/protocol/cluster_time.h"
 #include "libkv/protocol/start_check.h"
@@ -65,7 +65,8 @@ class GossipService final : public LoopHandler {
 
  private:
   struct Receiver;
-  /// A proposal that waits for the map that it was made from, or to hear the version of a member.
+  struct HeartbeatReceiver;
+  /// A proposal that waits for the map that it was made from.
   struct WaitingProposal {
     msg::Propose propose;
     AskerId asker = AskerId::nobody;
@@ -93,12 +94,12 @@ class GossipService final : public LoopHandler {
   Status vouch(Instant now);
   void on_heartbeats(const msg::Heartbeats& heartbeats, AskerId asker, Instant now,
                      GossipActions& actions);
-  bool judges(const msg::StartVote& vote, Epoch epoch, AskerId asker, GossipActions& actions) const;
+  bool judges(Epoch epoch, AskerId asker, GossipActions& actions) const;
   void send(const Send& send, Instant now, GossipActions& more);
   void transmit(Addressee to, const GossipMessage& message, Instant now);
   void set_abstention(bool is_own_proposal);
-  bool would_misread_map(MemberNumber leader) const;
-  void look_at_capabilities(Instant now, GossipActions& actions);
+  bool may_lead(MemberNumber member) const;
+  void upgrade_map(Instant now, GossipActions& actions);
   void stop_voting();
   void name_own_store(Instant now, GossipActions& actions);
   void ask_for_known_members(Instant now);
@@ -118,8 +119,6 @@ class GossipService final : public LoopHandler {
   void on_ask(PeerId from, const msg::Ask& ask, Instant now);
   Report status(Instant now) const;
   void report_links(Report* status) const;
-  Report members() const;
-  Result<Report> map_history();
   Result<Report> known_members();
 
   Environment& environment_;
@@ -145,6 +144,8 @@ class GossipService final : public LoopHandler {
   static constexpr Duration kNamingInterval = 2s;
   Instant next_naming_{};
   Instant next_confirming_{};
+  Instant next_upgrade_{};
+  Duration upgrade_pause_{};
   Instant next_members_question_{};
   size_t members_questions_ = 0;
   uint64_t founders_partitions_ = 0;  ///< As its own `kv-init --founder` has announced them.
@@ -161,9 +162,7 @@ class GossipService final : public LoopHandler {
   StartRegistry starts_;
   StartInquiry inquiry_;
   StartCheck own_start_;
-  CapabilityTable capabilities_;
   std::vector<WaitingProposal> waiting_proposals_;
-  ProposalVetting vetting_{capabilities_, detector_};
   ClockAgreement clocks_;
   WatchBoard board_;
   Instant ticked_at_{};

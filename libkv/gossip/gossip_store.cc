@@ -86,20 +86,6 @@ Result<AcceptorRow> GossipStore::read_acceptor() {
   return row;
 }
 
-Result<CapabilitiesRow> GossipStore::read_capabilities() {
-  const auto bytes = meta_.get(kTable, "capabilities");
-  if (!bytes && is_missing(bytes.error())) return CapabilitiesRow{};
-  if (!bytes) return fail(bytes.error());
-  MsgpackReader reader(*bytes);
-  CapabilitiesRow row;
-  for (size_t left = reader.array() / 2; left > 0; --left) {
-    const auto member = static_cast<MemberNumber>(reader.unsigned_integer(UINT16_MAX));
-    row.bits[member] = reader.unsigned_integer();
-  }
-  KV_TRY(reader.finish("metadata: the members' capabilities"));
-  return row;
-}
-
 Status GossipStore::read_starts(DaemonKind daemon, std::vector<StartRow>* starts) {
   KV_ASSIGN(const auto rows, meta_.rows(table_of_starts(daemon)));
   for (const MetaStore::Row& row : rows) {
@@ -136,7 +122,6 @@ Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
   KV_ASSIGN(contents.acceptor, read_acceptor());
   KV_TRY(read_starts(DaemonKind::node, &contents.starts));
   KV_TRY(read_starts(DaemonKind::gossip, &contents.starts));
-  KV_ASSIGN(contents.capabilities, read_capabilities());
   KV_ASSIGN(contents.lineage, begin_start(meta_, {}, start_name));
   ++contents.start_number;
   KV_TRY(commit(Persist{OwnStartRow{contents.start_number}}, WallTime{}));
@@ -187,17 +172,6 @@ Status GossipStore::stage(const StartsForgotten&, WallTime, MetaTransaction* tra
     KV_ASSIGN(const auto rows, meta_.rows(table_of_starts(daemon)));
     for (const MetaStore::Row& row : rows) transaction->remove(table_of_starts(daemon), row.key);
   }
-  return {};
-}
-
-Status GossipStore::stage(const CapabilitiesRow& row, WallTime, MetaTransaction* transaction) {
-  MsgpackWriter writer;
-  writer.array(2 * row.bits.size());
-  for (const auto& [member, bits] : row.bits) {
-    writer.unsigned_integer(member);
-    writer.unsigned_integer(bits);
-  }
-  transaction->put(kTable, "capabilities", writer.take());
   return {};
 }
 

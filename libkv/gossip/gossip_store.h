@@ -5,7 +5,6 @@
 //   gossip     start          decimal
 //              map            the newest decided map (codec/map_codec.h)
 //              acceptor       [epoch, promised counter, member, accepted counter, member, map|nil]
-//              capabilities   [member, bits, …]
 //              known_members  [member, …] of all maps that this store has had or heard of
 //   history    epoch, 20 digits   [microseconds since 1970 here, reason]; at most kHistoryMax
 //   starts     member, 5 digits   [incarnation, start number, [retired incarnation, …],
@@ -43,7 +42,6 @@ class GossipStore {
     MapPointer map;
     AcceptorRow acceptor;
     std::vector<StartRow> starts;
-    CapabilitiesRow capabilities;
     Lineage lineage;
   };
   /// `meta` must outlive it.
@@ -72,8 +70,6 @@ class GossipStore {
   Status read_starts(DaemonKind daemon, std::vector<StartRow>* starts);
 
  private:
-  Result<CapabilitiesRow> read_capabilities();
-  static Status stage(const CapabilitiesRow& row, WallTime wall, MetaTransaction* transaction);
   static Status stage(const Lineage& lineage, WallTime wall, MetaTransaction* transaction);
   Result<uint64_t> read_start_number();
   Status stage_known_members(const std::set<MemberNumber>& added, MetaTransaction* transaction);

@@ -25,9 +25,6 @@ enum class Quorum : uint8_t {
   all = 0xff,
 };
 
-/// While they are `ending`, new transactions are refused, but records may still have intents.
-enum class TransactionMode : uint8_t { off, on, ending };
-
 struct Keyspace {
   KeyspaceId id = 0;
   std::string name;  ///< 1…64 of [A-Za-z0-9_.-], not starting with '-' or '.'.
@@ -46,15 +43,15 @@ struct Keyspace {
   KeyGroups groups = {};      ///< Fixed at creation.
   bool is_read_only = false;  ///< Coordinators refuse its writes, and it cannot be emptied.
   bool is_protected = false;  ///< It cannot be dropped or emptied.
-  TransactionMode transactions = TransactionMode::off;
   /// The limit on the size of one replica of all its records, or 0. Each kv-node enforces its
   /// share.
   uint64_t bytes_max = 0;
-  /// Transactions may have more keys than version 0.4.0 can decode, and may use holds and probes
-  /// (ClientTxn). It is cleared together with `transactions`.
-  bool has_large_transactions = false;
+  /// The stored flags of a cp keyspace that a release before 0.7.0 has left without transactions of
+  /// the full size (map_codec.h). Its members still obey them, until a kv-gossip replaces the map.
+  std::optional<uint8_t> old_transaction_flags = {};
 
-  bool may_have_intents() const { return transactions != TransactionMode::off; }
+  bool has_transactions() const { return kind == KeyspaceKind::cp && !old_transaction_flags; }
+  bool may_have_intents() const { return kind == KeyspaceKind::cp && old_transaction_flags != 0; }
   bool has_guard() const { return is_read_only || is_protected; }
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }
   uint8_t final_w() const { return target_w != 0 ? target_w : w; }
@@ -69,6 +66,8 @@ struct Keyspace {
 /// As users write it: `local-quorum`.
 const char* to_string(Quorum quorum);
 bool is_keyspace_name(const std::string& name);
+inline constexpr const char* kTransactionsStay =
+    "transactions cannot be turned off: every cp keyspace has them, at no cost to gets and puts";
 /// Returns the message for a write to a read-only keyspace.
 inline std::string read_only_text(const std::string& name) {
   return "keyspace " + name + " is read-only: kv-keyspace alter " + name +

@@ -9,8 +9,7 @@
 namespace kv {
 
 /// Sets NAME_us_total, and NAME_us_counts to [[upper edge in microseconds, count], …] for the
-/// buckets that are not empty. A status has these only on request, because the kv-metrics of 0.2.0
-/// prints nested lists in a form that Prometheus rejects.
+/// buckets that are not empty. A status has these only on request.
 inline void report_latencies(const std::string& name, const LatencyCounts& latencies,
                              Report* report) {
   Report list = Report::array();

@@ -19,8 +19,7 @@ bool mark_counts(const StoredRecord& stored, const Minter& minter) {
   return stored.mark->incarnation == minter.incarnation || KV_PLANTED(birth_after_amnesia);
 }
 
-// The put lives here, by this attempt or another. Only a coordinator of the first release mints it
-// again on purpose, to cover more than it did.
+// The put lives here, by this attempt or another.
 bool lives(const Record& record, const MintRequest& request) {
   return sibling_of(record, request.put) != nullptr &&
          (request.mode == PutMode::sibling || record.context.covers(request.context));

@@ -42,8 +42,7 @@ enum class PutMode : uint8_t {
 
 struct MintRequest {
   PutMode mode = PutMode::over_what_is_there;
-  /// With over_context: what is covered. With over_what_is_there: covered as well (a coordinator of
-  /// the first release makes a plain put twice, to cover what it found elsewhere).
+  /// With over_context: what is covered. With over_what_is_there: covered as well.
   CausalContext context;
   PutId put;
   Attempt attempt = 1;

@@ -31,7 +31,7 @@ class RegisterAncestry {
   static constexpr size_t kGenerationSize = 32'768;
   static constexpr size_t kAncestorsMax = 1'024;
 
-  /// Does nothing if `parent` is the default ballot, as it is from a coordinator before 0.4.0.
+  /// Does nothing if `parent` is the default ballot.
   void note(const Ballot& ballot, const Ballot& parent);
 
   /// Returns `newest`, its parent, and so on. The list ends with the first ballot that is not above

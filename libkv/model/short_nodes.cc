@@ -51,8 +51,4 @@ std::optional<TreeNodes> decode_short_leaves(const std::vector<uint32_t>& leaves
   return nodes;
 }
 
-void shorten(TreeNodes* nodes, uint64_t salt) {
-  for (auto& [place, hash] : *nodes) hash = short_hash(hash, salt);
-}
-
 }  // namespace kv

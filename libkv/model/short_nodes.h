@@ -32,7 +32,5 @@ std::string encode_short_leaves(const std::vector<uint32_t>& leaves, const Merkl
                                 uint64_t salt);
 /// Those that are not empty with their short hashes; nothing if it does not parse.
 std::optional<TreeNodes> decode_short_leaves(const std::vector<uint32_t>& leaves, BytesView bytes);
-/// Replaces whole hashes by short ones, as decode_short_nodes() gives them.
-void shorten(TreeNodes* nodes, uint64_t salt);
 
 }  // namespace kv

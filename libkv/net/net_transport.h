@@ -3,7 +3,7 @@
 // the same protocol.
 //
 // Frames for another daemon of the same member take its shortcut (local_transport.h), although its
-// endpoint is TCP. They go by TCP while the shortcut is not open, as with a daemon before 0.5.0.
+// endpoint is TCP. They go by TCP while the shortcut is not open.
 // The caller sees one peer either way.
 //
 // Threading: one thread, the loop's.

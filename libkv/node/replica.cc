@@ -83,9 +83,9 @@ void Replica::set_map(MapPointer map) {
   owed_.forgive_who_left();
   moved_.look();
   dropped_.look();
+  if (!before) intents_.begin();
   recount_.look();
   promotion_.look();
-  if (!before) intents_.begin();
   gate_.reached(core_.epoch());
 }
 

@@ -220,9 +220,9 @@ class Replica {
   Mending mending_;
   PartitionChecks checks_;
   KeyspaceCensus census_{core_};
-  Recount recount_{core_};
-  const uint64_t bytes_at_start_ = core_.store.engine.stats().raw_bytes;
   IntentSearch intents_{core_};
+  Recount recount_{core_, intents_};
+  const uint64_t bytes_at_start_ = core_.store.engine.stats().raw_bytes;
   CopySource copy_source_{core_};
   CopyTarget copy_target_{core_};
   Epoch newest_epoch_ = 0;

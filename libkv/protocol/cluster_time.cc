@@ -51,14 +51,7 @@ void ClockAgreement::on_map(const ClusterMap& map, Instant now) {
 }
 
 void ClockAgreement::on_heartbeats(const msg::Heartbeats& heartbeats, Instant now) {
-  // Members of older versions send no clock: there is no point in waiting for theirs.
-  if (!is_reading(heartbeats.clock)) {
-    if (heartbeats.rows.empty()) return;
-    pending_until_ = std::min(pending_until_, now + 500ms);
-    has_heard_older_version_ = true;
-    return;
-  }
-  has_heard_clock_ = true;
+  if (!is_reading(heartbeats.clock)) return;
   Peer& peer = peers_[heartbeats.from];
   const Offset offset = offset_of(heartbeats.clock, now);
   if (peer.readings == 0) peer.offsets.fill(offset);
@@ -108,9 +101,7 @@ msg::TimeSource ClockAgreement::source(Instant now) const {
   if (members_ < 2 || KV_PLANTED(trust_the_own_clock)) return msg::TimeSource::host;
   if (agreed_) return msg::TimeSource::agreed;
   if (now < pending_until_) return msg::TimeSource::pending;
-  const bool can_be_confirmed = has_heard_clock_ || !has_heard_older_version_;
-  const bool is_disputed =
-      needs_second_clock_ && can_be_confirmed && !KV_PLANTED(use_a_disputed_clock);
+  const bool is_disputed = needs_second_clock_ && !KV_PLANTED(use_a_disputed_clock);
   return is_disputed ? msg::TimeSource::disputed : msg::TimeSource::unknown;
 }
 

@@ -52,8 +52,6 @@ class ClockAgreement {
   std::map<MemberNumber, Peer> peers_;
   size_t members_ = 0;
   bool needs_second_clock_ = false;
-  bool has_heard_clock_ = false;
-  bool has_heard_older_version_ = false;  ///< It sends no clock, so it cannot confirm this one.
   Instant pending_until_{};
   std::optional<std::chrono::microseconds> agreed_;
   /// While the median is behind: for how long it has been so, and when that was last seen.

@@ -52,10 +52,6 @@ struct StartRow {
   bool is_named = false;  ///< It was shown with names: by version 0.3.0 or later.
 };
 
-/// The capabilities of all members that were ever heard (capability_table.h).
-struct CapabilitiesRow {
-  std::map<MemberNumber, Capabilities> bits;
-};
 /// All rows of starts are removed.
 struct StartsForgotten {};
 
@@ -70,9 +66,7 @@ struct OwnStartRow {
 };
 
 struct Persist {
-  std::variant<AcceptorRow, StartRow, StartsForgotten, DecidedRow, OwnStartRow, CapabilitiesRow,
-               Lineage>
-      row;
+  std::variant<AcceptorRow, StartRow, StartsForgotten, DecidedRow, OwnStartRow, Lineage> row;
 };
 
 /// To a member's kv-gossip; to itself, if `to` is its own number: then it is taken in as if it had

@@ -35,7 +35,7 @@ bool ViewWatch::take_liveness(const msg::ViewTold& told) {
   liveness_version_ = told.liveness_version;
   std::map<MemberNumber, MemberLiveness> liveness;
   for (const msg::MemberSeen& seen : told.members) {
-    liveness[seen.member] = {seen.liveness, seen.daemons_up};
+    liveness[seen.member] = {seen.liveness, seen.daemons_up, seen.release};
   }
   if (liveness == view_.liveness) return false;
   view_.liveness = std::move(liveness);
@@ -64,8 +64,7 @@ void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news,
   Watcher& watcher = watchers_[id];
   watcher.daemon = watch.daemon;
   watcher.is_own = watch.member == settings_.self && !watch.is_displaced;
-  watcher.capabilities = watch.capabilities;
-  if (watcher.is_own) last_heard_[watch.daemon] = watch.capabilities;
+  if (watcher.is_own) last_heard_[watch.daemon] = release_of(watch.capabilities);
   watcher.sent_at = watch.sent_at;
   watcher.disk_is_full = watch.disk_is_full;
   watcher.seen_at = now;
@@ -85,7 +84,7 @@ void WatchBoard::tell(AskerId id, Watcher& watcher, const News& news, GossipActi
   if (told.epoch > watcher.epoch) told.map = news.map;
   if (news.liveness_version != watcher.liveness_version) {
     for (const auto& [member, seen] : news.liveness) {
-      told.members.push_back({member, seen.liveness, seen.daemons_up});
+      told.members.push_back({member, seen.liveness, seen.daemons_up, seen.release});
     }
   }
   watcher.epoch = std::max(watcher.epoch, told.epoch);
@@ -120,14 +119,10 @@ Instant WatchBoard::next_wake() const {
   return wake;
 }
 
-Capabilities WatchBoard::capabilities() const {
-  // Daemons of one member differ only during its upgrade. One that announces nothing is taken to
-  // be of version 0.2.0. Only kv-gossip's version matters for judging.
-  Capabilities bits = kOwnCapabilities;
-  for (const auto& [id, watcher] : watchers_)
-    if (watcher.is_own) bits &= watcher.capabilities;
-  for (const auto& [daemon, heard] : last_heard_) bits &= heard;
-  return bits | kKnowsMapChanges | kJudgesStores;
+Release WatchBoard::release() const {
+  Release oldest = kOwnRelease;
+  for (const auto& [daemon, heard] : last_heard_) oldest = std::min(oldest, heard);
+  return oldest;
 }
 
 uint8_t WatchBoard::daemons_up() const {

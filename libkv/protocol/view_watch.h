@@ -97,18 +97,14 @@ class WatchBoard {
   Instant next_wake() const;
   /// Bits by DaemonKind, and kNodeIsFull.
   uint8_t daemons_up() const;
-  /// The member's bits: fewer than this kv-gossip's if a daemon had an older version when it was
-  /// last heard. A silent daemon may only be paused.
-  Capabilities capabilities() const;
-  /// The kv-node is taken to have these bits until it is heard.
-  void assume_of_node(Capabilities bits) { last_heard_[DaemonKind::node] = bits; }
+  /// Returns the release of the member's oldest daemon. A silent one counts, as it may be paused.
+  Release release() const;
 
  private:
   struct Watcher {
     DaemonKind daemon = DaemonKind::node;
     bool is_own = false;
     bool disk_is_full = false;
-    Capabilities capabilities = 0;
     msg::TimeSource time_source = msg::TimeSource::host;  ///< As it was told last.
     Duration sent_at{};
     Instant seen_at;
@@ -119,7 +115,7 @@ class WatchBoard {
 
   const Settings settings_;
   std::map<AskerId, Watcher> watchers_;
-  std::map<DaemonKind, Capabilities> last_heard_;
+  std::map<DaemonKind, Release> last_heard_;
 };
 
 }  // namespace kv

@@ -75,7 +75,7 @@ MemberInfo member_in(const MemberSettings& settings) {
   return member;
 }
 
-/// Asks the kv-gossips at the map's addresses. One of an older version does not name its cluster.
+/// Asks the kv-gossips at the map's addresses.
 Result<std::set<MemberNumber>> running_members(const ClusterMap& map, const std::string& key_file) {
   KV_ASSIGN(const CurveKeys keys, keys_in(key_file));
   std::vector<Question> questions;
@@ -85,7 +85,7 @@ Result<std::set<MemberNumber>> running_members(const ClusterMap& map, const std:
   const std::string cluster = map.cluster.to_hex();
   std::set<MemberNumber> running;
   for (const Result<Report>& answer : ask_each(keys, questions, 2s))
-    if (answer && text_at(*answer, {"cluster"}, cluster) == cluster)
+    if (answer && text_at(*answer, {"cluster"}) == cluster)
       running.insert(static_cast<MemberNumber>(number_at(*answer, {"member"})));
   return running;
 }

@@ -228,12 +228,9 @@ void RepairService::perform(RepairActions actions) {
   if (!watch_.identity().may_serve()) return;
   for (const RepairActions::Send& send : actions.sends) {
     const Addressee to = watch_.node(send.to);
-    // Said before each comparison, as the peer may have restarted with another version. Until it
-    // answers it gets no packed frame, which an earlier version would pass over.
-    if (is_beyond_host(send.to) && std::holds_alternative<msg::TreeRoots>(send.message)) {
-      outbox_.note_capabilities(to.peer, 0);
+    // Said before each comparison, as a kv-node that has restarted packs only after a Hello.
+    if (is_beyond_host(send.to) && std::holds_alternative<msg::TreeRoots>(send.message))
       outbox_.add(to, msg::Hello{0, msg::kTakesPacked, "kv-repair " KV_VERSION});
-    }
     std::visit([&](const auto& message) { outbox_.add(to, message); }, send.message);
   }
   for (msg::Propose& propose : actions.proposals) {

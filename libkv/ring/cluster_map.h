@@ -19,6 +19,7 @@
 #include "libkv/base/result.h"
 #include "libkv/model/ids.h"
 #include "libkv/model/keyspace.h"
+#include "libkv/model/release.h"
 
 namespace kv {
 
@@ -150,6 +151,9 @@ struct ClusterMap {
   /// The fingerprints of the latest client keys that were removed, the oldest first.
   std::vector<uint64_t> revoked_keys = {};
   static constexpr size_t kRevokedKeysMax = 1024;
+  /// All members have been seen to run at least this release (gossip/machines/map_upgrade.h). A
+  /// feature that the previous release would misread must wait for it.
+  Release release = kOwnRelease;
 
   uint32_t partitions() const { return 1u << partition_bits; }
   const MemberInfo* member(MemberNumber number) const;       ///< Null if there is none.
@@ -158,9 +162,6 @@ struct ClusterMap {
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
   bool has_revoked(const std::string& key) const;
-  bool has_large_transactions() const {
-    return std::ranges::any_of(keyspaces, &Keyspace::has_large_transactions);
-  }
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }

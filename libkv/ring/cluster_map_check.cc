@@ -196,7 +196,7 @@ Status check_keyspace(const ClusterMap& map, const Keyspace& keyspace) {
   if (const Status groups = keyspace.groups.check(); !groups)
     return breach(name + ": " + groups.error().what);
   if (keyspace.ttl < Duration::zero()) return breach(name + " has a negative time to live");
-  if (keyspace.kind != KeyspaceKind::cp && keyspace.may_have_intents())
+  if (keyspace.kind != KeyspaceKind::cp && keyspace.old_transaction_flags)
     return breach(name + " has transactions, but is not linearizable");
   if (keyspace.kind == KeyspaceKind::cp && keyspace.last_write_wins) {
     return breach(name + " is linearizable and last-write-wins at once");

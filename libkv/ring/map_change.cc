@@ -287,7 +287,7 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
     return refusal(
         "--r, --w, --strict and --lww cannot be set in a cp keyspace: its requests always need a "
         "majority");
-  if (wanted.has_transactions && wanted.kind != KeyspaceKind::cp)
+  if (wanted.needs_transactions && wanted.kind != KeyspaceKind::cp)
     return refusal("transactions need a linearizable keyspace: add --kind cp");
   KV_TRY(check_ttl(wanted.ttl));
   KV_TRY(wanted.groups.check());
@@ -295,8 +295,6 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
     return refusal("the separator of key groups must be UTF-8");
   Keyspace keyspace;
   keyspace.groups = wanted.groups;
-  if (wanted.has_transactions) keyspace.transactions = TransactionMode::on;
-  keyspace.has_large_transactions = wanted.has_transactions && wanted.has_large_transactions;
   KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
                       wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
   keyspace.id = new_keyspace_id(*map);
@@ -356,15 +354,9 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   keyspace->bytes_max = change.bytes_max.value_or(keyspace->bytes_max);
   keyspace->is_read_only = change.is_read_only.value_or(keyspace->is_read_only);
   keyspace->is_protected = change.is_protected.value_or(keyspace->is_protected);
-  if (change.transactions == TransactionMode::on && keyspace->kind != KeyspaceKind::cp)
+  if (change.needs_transactions && keyspace->kind != KeyspaceKind::cp)
     return refusal("keyspace " + name + " is ap, and transactions need one made with --kind cp");
-  if (change.transactions == TransactionMode::off && keyspace->transactions == TransactionMode::on)
-    return refusal("transactions in keyspace " + name + " were allowed again meanwhile");
-  if (change.transactions == TransactionMode::on || keyspace->may_have_intents())
-    keyspace->transactions = change.transactions.value_or(keyspace->transactions);
-  keyspace->has_large_transactions =
-      keyspace->may_have_intents() &&
-      (keyspace->has_large_transactions || change.allows_large_transactions);
+  keyspace->old_transaction_flags.reset();
   KV_TRY(check(next));
   return next;
 }

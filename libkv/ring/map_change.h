@@ -32,9 +32,8 @@ struct WantedKeyspace {
   /// Copies in each data centre. N is their sum, if it is left out.
   std::vector<DataCentreCount> counts = {};
   KeyGroups groups = {};
-  bool has_transactions = false;
   uint64_t bytes_max = 0;
-  bool has_large_transactions = false;  ///< Only together with `has_transactions`.
+  bool needs_transactions = false;  ///< It is an error unless the kind is cp.
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.
@@ -57,13 +56,11 @@ struct KeyspaceChange {
   /// Copies in each data centre, and N as their sum. Empty: no change.
   std::vector<DataCentreCount> counts = {};
   std::optional<bool> is_read_only = {}, is_protected = {};
-  /// change_keyspace() reaches `off` through `ending`, and waits for the last intent in between.
-  std::optional<TransactionMode> transactions = {};
   std::optional<uint64_t> bytes_max = {};  ///< Zero removes the limit.
-  bool allows_large_transactions = false;  ///< Only together with TransactionMode::on.
+  bool needs_transactions = false;         ///< It is an error unless the kind is cp.
   bool is_empty() const {
     return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected &&
-           !transactions && !bytes_max;
+           !needs_transactions && !bytes_max;
   }
   /// Returns the N that it asks for, or `present`.
   uint64_t copies(uint64_t present) const;

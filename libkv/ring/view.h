@@ -24,7 +24,8 @@ constexpr uint8_t kIsUnheard = kSettingsDiffer << 1;
 struct MemberLiveness {
   Liveness liveness = Liveness::down;
   uint8_t daemons_up =
-      0;  ///< Bit DaemonKind: its member says that this daemon runs; and the above.
+      0;                ///< Bit DaemonKind: its member says that this daemon runs; and the above.
+  Release release = 0;  ///< Of its oldest daemon, as it was last heard.
 
   bool is_up(DaemonKind kind) const {
     return liveness == Liveness::alive && (daemons_up & (1u << static_cast<int>(kind))) != 0;

@@ -6,6 +6,8 @@ namespace kv {
 
 namespace {
 
+static_assert(kOwnRelease == 7 && std::string_view(KV_VERSION).starts_with("0.7."));
+
 /// Requests are not sent to an endpoint for so long after it has led to another member.
 constexpr Duration kAvoidFor = 1500ms;
 /// A mistake is reported for so long. Members that seem down are tried more often than that.
@@ -33,6 +35,12 @@ void Identity::on_map(const MapPointer& map) {
   const MemberInfo* own = map->member(self_);
   check_.on_map(own != nullptr ? own->endpoint(daemon_) : "");
   is_dead_ = map->is_dead(self_) && !KV_PLANTED(count_the_dead);
+}
+
+void Identity::on_view(const View& view) {
+  too_old_.clear();
+  for (const auto& [member, seen] : view.liveness)
+    if (member != self_ && is_too_old(seen.release)) too_old_.insert(member);
 }
 
 /// The endpoint is bound after the service is opened, and before its first tick or frame.
@@ -103,6 +111,7 @@ bool Identity::admit(PeerId from, const FrameHead& head, Instant now) {
   look_at_binding();
   sender_ = head.from;
   if (head.to == 0) return true;
+  if (too_old_.contains(head.from)) return false;
   if (head.to != self_ && !KV_PLANTED(answer_for_anyone)) {
     if (note(&misaddressed_, head.to, head.from, now))
       log_.warning("frame_for_another_member", {{"meant", head.to}, {"sender", head.from}});

@@ -1,6 +1,7 @@
 // Keeps a daemon from being taken for another one. All four daemons use it.
 //
 // - It refuses frames that are meant for another member, and reports that to their sender.
+// - It refuses the frames of members whose release is too old, so that they are cut off.
 // - It notes which of its own peers' endpoints lead to other members.
 // - It checks that the map's endpoint leads to this process (endpoint_check.h), and that the map
 //   does not declare the member dead.
@@ -14,6 +15,7 @@
 
 #include "libkv/base/environment.h"
 #include "libkv/protocol/endpoint_check.h"
+#include "libkv/ring/view.h"
 #include "libkv/service/outbox.h"
 #include "libkv/service/peers.h"
 
@@ -26,6 +28,7 @@ class Identity {
            const Transport& transport, Outbox& outbox, Peers& peers);
 
   void on_map(const MapPointer& map);
+  void on_view(const View& view);
   void on_tick(Instant now);
   Instant next_wake() const { return check_.next_wake(); }
 
@@ -93,6 +96,7 @@ class Identity {
   MemberNumber sender_ = 0;  ///< Of the frame that is being handled.
   std::optional<Instant> clone_seen_at_;
   std::set<MemberNumber> other_key_;
+  std::set<MemberNumber> too_old_;
   Instant keys_due_{};
   ConnectionLimit limit_;
   Instant limit_reported_until_{};

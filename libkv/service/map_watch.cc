@@ -25,11 +25,11 @@ void MapWatch::take_map() {
 
 bool MapWatch::on_view_told(const msg::ViewTold& told, Instant now) {
   was_told_ = true;
-  capabilities_ = told.capabilities & kOwnCapabilities;
   clock_.on_view_told(told);
   const MapPointer before = map();
   const bool changed = watch_.on_view_told(told, now);
   if (map() != before) take_map();
+  if (changed) identity_.on_view(view());
   return changed;
 }
 

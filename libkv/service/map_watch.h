@@ -45,8 +45,6 @@ class MapWatch {
   bool gossip_is_lost(Instant now) const { return watch_.gossip_is_lost(now); }
   /// False until kv-gossip has answered once.
   bool was_told() const { return was_told_; }
-  /// The bits that this daemon and its kv-gossip both have.
-  Capabilities capabilities() const { return capabilities_; }
   Identity& identity() { return identity_; }
   const Identity& identity() const { return identity_; }
   ClusterClock& clock() { return clock_; }
@@ -82,7 +80,6 @@ class MapWatch {
   Identity identity_;
   ClusterClock clock_;
   Addressee gossip_;
-  Capabilities capabilities_ = 0;
   bool was_told_ = false;
   bool wanted_ = false;
   std::optional<Fetch> fetch_;

@@ -6,7 +6,7 @@ namespace kv {
 
 namespace {
 
-/// Less than a segment, and more than the pings of a peer of an older version.
+/// Less than a segment, and more than a peer's pings.
 constexpr uint64_t kMovedBytesMin = 256;
 /// Samples that are further apart say nothing about the time between them.
 constexpr Duration kSampleGapMax = 2s;

@@ -32,7 +32,7 @@
 
 namespace kv {
 
-/// How many of a message's fields came after the first release.
+/// How many of a message's fields are optional.
 template <typename Struct>
 constexpr size_t later_fields() {
   if constexpr (requires { Struct::kLaterFields; }) return Struct::kLaterFields;

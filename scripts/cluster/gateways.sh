@@ -50,13 +50,11 @@ write_gateway() { # KIND
 
 # The user may have altered a keyspace that exists, so --if-absent would not do.
 create_databases() {
-  local program name names=(redis) kind=(--kind cp)
+  local program name names=(redis)
   require_program program kv-keyspace
-  # KV_BIN may name an older release.
-  [[ $("$program" create --help) != *--transactions* ]] || kind+=(--transactions)
   ! has_default_databases || names+=(redis1)
   for name in "${names[@]}"; do
-    "$program" show "$name" >/dev/null 2>&1 || "$program" create "$name" "${kind[@]}" >/dev/null || return 1
+    "$program" show "$name" >/dev/null 2>&1 || "$program" create "$name" --kind cp >/dev/null || return 1
   done
 }
 

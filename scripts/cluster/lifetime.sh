@@ -115,7 +115,7 @@ note_asked_gateways() {
   done
 }
 
-# Creates the first cluster map. KV_BIN may name a release whose kv-init has no --if-absent.
+# Creates the first cluster map.
 initialise() { # MEMBER…
   local program member endpoint said arguments=()
   [[ ! -e $cluster/initialised ]] || return 0
@@ -125,8 +125,7 @@ initialise() { # MEMBER…
   done
   require_program program kv-init
   # An interrupted `up` may have made the map without recording that.
-  if ! said=$("$program" "${arguments[@]}" --partitions "${shape[partitions]}" 2>&1 >"$cluster/kv-init.log") &&
-    [[ $said != *' belongs to cluster '*' already'* ]]; then
+  if ! said=$("$program" --if-absent "${arguments[@]}" --partitions "${shape[partitions]}" 2>&1 >"$cluster/kv-init.log"); then
     printf '%s\n' "$said" >&2
     return 1
   fi

@@ -33,6 +33,7 @@ END
   mock sudo <<<'exec "$@"'
   mock kv-member <<<'echo list >>calls; echo "[{\"member\": 1}, {\"member\": 2}]"'
   mock kv-wait <<<'echo settled >>calls'
+  mock kv-status <<<'echo "{\"members\": [{\"member\": 1, \"too_old\": ${TOO_OLD-false}}]}"'
   mock kv-can-stop <<<'exit "${CAN_STOP_EXIT-0}"'
 }
 
@@ -49,7 +50,7 @@ assert_calls() {
   add_member_2
   echo kv-scale.service >>running
   assert_exit 0 kv-rolling-restart
-  assert_calls list settled kv-gossip@2 settled kv-http@monitor.service kv-redis@shop.service settled kv-scale.service
+  assert_calls list settled kv-gossip@2 settled kv-http@monitor.service kv-redis@shop.service kv-scale.service
 }
 
 @test "a host with only gateways restarts them without asking the cluster" {
@@ -93,4 +94,11 @@ assert_calls() {
   grep -q 'cannot list' err
   assert_exit 2 kv-rolling-restart --with '' 1
   assert_calls
+}
+
+@test "nothing is restarted if a member's release is too old" {
+  add_member_2
+  TOO_OLD=true assert_exit 1 kv-rolling-restart 2
+  assert_message 'member 1 runs a release that is too old for a rolling upgrade'
+  assert_file_empty calls
 }

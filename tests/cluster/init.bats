@@ -50,7 +50,7 @@ at_once() {
   assert_exit 2 kv-keyspace create "$name" --if-absent "${same[@]}" --n 2 --r 1 --lww
   assert_message '--n is 3, not 2; --r is 2, not 1; --lww is off, not on'
   assert_exit 2 kv-keyspace create "$name" --if-absent --kind cp --transactions
-  assert_message "--kind is ap, not cp; --strict is on, not off; --transactions is off, not on; --ttl is 1h, not 0"
+  assert_message "--kind is ap, not cp; --strict is on, not off; --ttl is 1h, not 0"
   assert_message "--bytes-max is 1GiB, not 0"
   assert_message "--group-by is 1 × '/', not none"
   assert_exit 2 kv-keyspace alter "$name" --if-absent --w 1

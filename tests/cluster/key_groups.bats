@@ -98,19 +98,8 @@ assert_whole() {
   for space in events ledger; do assert_whole "$space" rest; done
 }
 
-node_3_is_missed() {
-  kv-ring --json | jq -e '.members[2].daemons["kv-node"] == false' >/dev/null
-}
-
-@test "the first keyspace with groups waits for all members, and a group may have any bytes" {
-  start_cluster 3 --partitions 8
-  kv-cluster stop 3 kv-node
-  KV_ENDPOINT=${KV_ENDPOINT##*,}
-  await 20 node_3_is_missed
-  assert_exit 3 kv-keyspace create events --group-by /
-  assert_message 'member 3 is down'
-  kv-cluster start 3 kv-node
-  kv-wait --ready
+@test "a group may have any bytes" {
+  start_cluster 1 --partitions 8
   kv-keyspace create events --group-by /
   assert_equal "$(kv-explain --keyspace events --json $'\xff/1' | jq -r .group_b64)" /y8=
 }

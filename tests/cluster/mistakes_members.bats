@@ -295,10 +295,11 @@ EOF
   assert_exit 1 kv-keyspace show "$carts"
 }
 
-@test "a change that an older version would misread is refused while a member's version is unknown" {
+@test "a member that is down, and that a voter has never heard, blocks no change" {
   start_cluster 4 --partitions 4
   status_is '.voters == [1, 2, 3]'
   kv-keyspace create carts
+  kv-access add app --public-key "$(printf %064d 1)"
   # Member 1 loses what it knew about member 4, which stays down.
   kv-cluster down
   kv-cluster wipe 1
@@ -308,21 +309,17 @@ EOF
   await 30 reports 1 '.gossip.voter and .gossip.start_judged and .epoch == .gossip.epoch'
   KV_ENDPOINT=$(coordinator 1)
   export KV_ENDPOINT
-  assert_exit 2 kv-keyspace create cp --kind cp
-  assert_message 'member 4 has not reported its version, and an older one would misread a cp keyspace'
-  assert_exit 2 kv-keyspace alter carts --n 4
-  assert_message 'member 4 has not reported its version, and an older one would misread raising N'
-  assert_exit 2 kv-keyspace drop carts --yes
-  assert_message 'member 4 has not reported its version'
-  # Every version understands this change.
-  kv-keyspace create plain
-
-  kv-cluster start 4
-  kv-wait --ready
   kv-keyspace create cp --kind cp
-  # The version is remembered while the member is down.
-  kv-cluster kill 4
-  kv-cluster restart 1 kv-gossip
-  await 30 reports 1 '.gossip.start_judged and (.gossip_lost | not)'
+  kv-keyspace create groups --kind cp --group-by / --bytes-max 1GiB
+  kv-keyspace create local --placement dc1=3 --r local-quorum --lww --strict --ttl 1h
+  for keyspace in cp groups; do
+    seq -f '{"key": "key%g", "value": "v"}' 1024 | kv-txn --jsonl --keyspace "$keyspace" --timeout 60s
+    assert_equal "$(kv-scan --keyspace "$keyspace" --count)" 1024
+  done
   kv-keyspace drop carts --yes
+  assert_exit 0 kv-access remove app
+  grep 'no answer from member 4' err
+  kv-access add app --if-absent --public-key "$(printf %064d 1)"
+  assert_equal "$(kv-access list --json | jq length)" 0
+  kv-status --json | jq -e '[.release, .members[0].release] == ["0.7", "0.7"]'
 }

@@ -26,14 +26,11 @@ start_real_redis() {
   cli scan 12345 | grep -q 'LIMIT invalid cursor'
   cli set brief value px 200
   await 60 eval '[[ $(cli exists brief) == 0 ]]'
-  printf '%s\n' 'RENAME a b' 'BLPOP a 0' 'WATCH a b' 'EVAL return 2 a b' 'SELECT 1' PING |
+  printf '%s\n' 'RENAME a b' 'BLPOP a 0' 'WATCH a b' 'SELECT 1' PING |
     cli | grep . >replies
-  assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR CROSSSLOT CROSSSLOT ERR PONG'
-  assert_equal "$(grep -c 'kv-keyspace alter KEYSPACE --transactions' replies)" 3
+  assert_equal "$(cut -d ' ' -f 1 replies | paste -sd ' ')" 'ERR ERR OK ERR PONG'
   grep -q 'no job queue' replies
-  await 20 grep "transactions_needed.*$database" redis.log
-  kv-keyspace alter "$database" --transactions
-  await 60 eval '[[ $(cli rename greeting renamed) == OK ]]'
+  assert_equal "$(cli rename greeting renamed)" OK
   assert_ttl renamed 3600 "$began"
 }
 
@@ -63,12 +60,12 @@ start_real_redis() {
 
 # bats test_tags=libraries
 @test "Symfony's locks, and the tagged caches of Symfony and Laravel work unchanged" {
-  transactions=1 use_redis 3
+  use_redis 3
   php "$BATS_TEST_DIRNAME/redis/frameworks.php" "$port"
 }
 
 @test "random commands on several keys get the replies that a real Redis gives" {
-  transactions=1 use_redis 1
+  use_redis 1
   start_real_redis
   run_script redis/differential.py "$port" "$real" 5 5000 --transactions
   run_script redis/differential.py "$port" "$real" 6 5000 --transactions
@@ -77,7 +74,7 @@ start_real_redis() {
 }
 
 @test "redis.atomic_multi and redis.always_atomic choose the bulk commands that are transactions" {
-  transactions=1 use_redis 1 'atomic_multi = false'
+  use_redis 1 'atomic_multi = false'
   assert_equal "$(seq 400 | xargs redis-cli -p "$port" mset)" OK
   printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
   [[ $(cli info stats) == *kv_transactions:0* ]]
@@ -88,9 +85,6 @@ start_real_redis() {
   [[ $(cli info stats) == *kv_snapshots:3*kv_transactions:3* ]]
   seq 1025 | xargs redis-cli -p "$port" del | grep '^LIMIT at most 1024 keys'
   assert_equal "$(cli dbsize) $(cli flushdb) $(cli dbsize)" '200 OK 0'
-  kv-keyspace alter "$database" --no-transactions
-  cli mset a 1 b 2 | grep -e --transactions
-  assert_equal "$(cli dbsize)" 0
 }
 
 @test "INFO counts the keys of each database, and answers without the cluster" {
@@ -118,13 +112,6 @@ first_info_has_counts() {
   cli set a 1
   database+=,missing
   await 30 first_info_has_counts
-}
-
-@test "the warning about transactions does not name a missing keyspace" {
-  use_redis 1
-  database=$database,missing start_redis other 30s
-  cli watch a b | grep ^CROSSSLOT
-  await 20 grep "transactions_needed.* keyspaces_without=$database\$" other.log
 }
 
 @test "random commands get the replies that a real Redis gives" {
@@ -167,7 +154,7 @@ first_info_has_counts() {
 
 # bats test_tags=floods
 @test "short commands that rewrite large values are all answered within a small redis.memory" {
-  transactions=1 use_redis 1 'memory = "8MiB"'
+  use_redis 1 'memory = "8MiB"'
   run_script redis/after_errors.py "$port" rewrite_large_values
   (($(peak_mib redis) <= 8 + 32)) || fail "it took $(peak_mib redis) MiB"
 }

@@ -5,14 +5,14 @@ load gateways
 load redis_gateway
 
 @test "an update that a MULTI stores together with its unlock is never lost" {
-  encrypted=1 transactions=1 use_redis 5
+  encrypted=1 use_redis 5
   local first=$port
   start_redis second 30s
   run_script redis/contention.py unlock_in_multi "$first" "$port"
 }
 
 @test "a script gets its turn at keys that another gateway writes all the time" {
-  encrypted=1 transactions=1 use_redis 5
+  encrypted=1 use_redis 5
   local first=$port
   start_redis second 30s
   run_script redis/contention.py script_on_busy_keys "$first" "$port"
@@ -24,23 +24,23 @@ load redis_gateway
   use_redis 1 "metrics = \"tcp://127.0.0.1:$metrics\""
   cli setrange page 2000000 x | grep '^LIMIT string exceeds maximum allowed size'
   head -c 30000000 /dev/zero | cli -x set page | grep '^LIMIT Protocol error: invalid bulk length'
-  assert_equal "$(cli mset a 1 b 2)" OK
+  assert_equal "$(seq 2050 | xargs redis-cli -p "$port" mset)" OK
   await 20 grep 'limit_reached.* limit=value_bytes .*raise value_bytes_max' redis.log
-  await 20 grep "not_atomic.* keyspaces_without=$database .*--transactions" redis.log
+  await 20 grep 'not_atomic.* reason=too_large .*within the limits' redis.log
   curl -fsS "http://127.0.0.1:$metrics/metrics" >page
   grep -qx 'kv_redis_limit_refusals_total{limit="value_bytes"} 1' page
   grep -qx 'kv_redis_limit_refusals_total{limit="request"} 1' page
-  grep -qx 'kv_redis_not_atomic_total{reason="no_transactions"} 1' page
+  grep -qx 'kv_redis_not_atomic_total{reason="too_large"} 1' page
 }
 
 # bats test_tags=libraries
 @test "phpredis throws for every limit" {
-  transactions=1 use_redis 1
+  use_redis 1
   php "$BATS_TEST_DIRNAME/redis/limits.php" "$port"
 }
 
 @test "one script deletes a thousand entries that are too large to be read together, and updates their tag" {
-  encrypted=1 transactions=1 use_redis 5
+  encrypted=1 use_redis 5
   local keys
   mapfile -t keys < <(seq -f entry:%g 1000)
   printf "%s\t$(printf %06000d 0)\n" "${keys[@]}" | kv-put --tsv --keyspace "$database" --timeout 60s
@@ -51,7 +51,7 @@ load redis_gateway
 }
 
 @test "a cache expires keys that have no expiry, and lets a script flush any number of them" {
-  encrypted=1 transactions=1 use_redis 5
+  encrypted=1 use_redis 5
   local flush="for _, key in ipairs(redis.call('keys', 'page:*')) do redis.call('del', key) end return 1"
   seq -f $'SET page:%g old\r' 1500 | cli --pipe
   cli eval "$flush" 0 | grep '^LIMIT at most 1024 keys.*redis.caches'
@@ -76,7 +76,7 @@ load redis_gateway
 }
 
 @test "an entry that is stored during a flush does not outlive its tag, even if the gateway dies after the commit" {
-  encrypted=1 transactions=1 use_redis 5
+  encrypted=1 use_redis 5
   kv-keyspace alter "$database" --ttl 1h
   start_redis doomed 30s "caches = \"$database\""
   local doomed=$port

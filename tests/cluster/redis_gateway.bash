@@ -15,12 +15,12 @@ start_redis() {
   KV_TIMEOUT=$2 start_gateway "$1" env -u KV_KEY_FILE kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
 }
 
-# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. Its keyspace has
-# transactions if the variable `transactions` is set, and the cluster uses TCP with keys if `encrypted` is.
+# use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. The cluster uses
+# TCP with keys if the variable `encrypted` is set.
 use_redis() {
   use_shared_cluster "$1" --partitions 4 ${encrypted:+--encrypted}
   database=$KV_KEYSPACE-redis
-  kv-keyspace create "$database" --kind cp ${transactions:+--transactions} --timeout 30s >/dev/null
+  kv-keyspace create "$database" --kind cp --timeout 30s >/dev/null
   [[ -z ${encrypted-} ]] || client_settings=$(kv-access add "$database" --role write --timeout 30s)
   start_redis redis 30s "${@:2}"
 }

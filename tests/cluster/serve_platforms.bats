@@ -128,7 +128,7 @@ grow_from_one() {
   assert_equal "$(kv-member list --json | jq -r '.[2] | "\(.member) \(.endpoint)"')" '3 tcp://kv-2.kv.:7003'
 }
 
-@test "a join waits for an earlier one whose member has not been heard yet" {
+@test "a join is not held up by an earlier one whose member has not been heard yet" {
   make_hosts
   found 1 2 3
   serve 4 --address kv4
@@ -139,7 +139,7 @@ grow_from_one() {
   grep -v kv4 hosts-kv1 >hosts
   on 1 kv-member add 4=tcp://kv4:7001 --yes
   join 5
-  await 60 grep -q 'member 4 has not reported its version' 5.log
+  await 60 grep -q 'map_adopted.*member 5 joins' 1.log
   cat hosts-kv1 >hosts
   await_entry 5
 }

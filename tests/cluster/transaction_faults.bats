@@ -147,8 +147,4 @@ strand_transactions() {
   await 60 has_no_intents
   kv-cluster start 1
   kv-wait --ready --timeout 120s
-
-  strand_transactions
-  kv-keyspace alter bank --no-transactions
-  assert_equal "$(intents)" ''
 }

@@ -129,20 +129,20 @@ END
   assert_equal "$(kv-get --snapshot large{0..3} ann bob | cut -f 2 | uniq)" 1
 }
 
-@test "the flag needs a cp keyspace, can be cleared, and survives a backup" {
+@test "every cp keyspace has transactions, and no ap keyspace" {
   start_cluster 3 --partitions 4
   assert_exit 2 kv-keyspace create other --transactions
   assert_exit 2 kv-keyspace alter default --transactions
   assert_exit 2 kv-get --snapshot a b
-  assert_message '--kind cp --transactions'
+  assert_message '--kind cp'
   create_bank
   kv-backup backups
   kv-keyspace alter "$KV_KEYSPACE" --read-only
   assert_exit 7 txn '{"key":"ann","value":"0"}'
   kv-get --snapshot ann bob
-  kv-keyspace alter "$KV_KEYSPACE" --read-write --no-transactions --json | jq -e '.transactions or .transactions_ending | not'
-  assert_exit 2 kv-get --snapshot ann bob
-  assert_message "kv-keyspace alter $KV_KEYSPACE --transactions"
+  kv-keyspace alter "$KV_KEYSPACE" --read-write --transactions --json | jq -e .transactions
+  assert_exit 2 kv-keyspace alter "$KV_KEYSPACE" --no-transactions
+  assert_message 'transactions cannot be turned off'
   kv-keyspace drop "$KV_KEYSPACE" --yes
   kv-restore --from backups
   assert_equal "$(kv-get --snapshot ann bob)" $'ann\t100\nbob\t100'
@@ -177,7 +177,7 @@ END
   expect 400 "$path" --data-binary '{"key":"ann","vale":1}'
   expect 400 "$path" --data-binary ''
   expect 400 "$path"
-  expect 400 "/v1/$cp/?txn" --data-binary "$changes"
+  expect 400 "/v1/default/?txn" --data-binary "$changes"
 }
 
 @test "the transfer of docs/applications.md runs as it is printed" {

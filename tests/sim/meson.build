@@ -92,7 +92,7 @@ foreach row : [
     ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
     ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12],
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
-    ['failed_copies', 1, 2, 40, 10], ['old_clients', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
+    ['failed_copies', 1, 2, 40, 10], ['no_deadlines', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
     ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30], ['full_disks', 1, 6, 200, 15],
     ['hinted_dumps', 1, 6, 200, 15]]
   runs += [row + [['--world', row[0]]]]

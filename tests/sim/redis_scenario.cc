@@ -103,8 +103,7 @@ RedisScenario::Impl::Impl(SimCluster& cluster, const Options& options)
       pause_max_(random_.chance(0.5) ? 10ms : 30ms),
       strike_pause_max_(random_.chance(0.5) ? 1s : 5s),
       workload_(cluster.history(),
-                {settings_.has_transactions, settings_.settings.has_atomic_multi,
-                 settings_.settings.is_always_atomic},
+                {settings_.settings.has_atomic_multi, settings_.settings.is_always_atomic},
                 random_.next()),
       clients_(4 + random_.below(7)),
       gateways_(random_.chance(0.6) ? 2 : 1 + random_.below(3)) {
@@ -130,12 +129,10 @@ SimGatewayOptions RedisScenario::Impl::draw_settings(double cache_share) {
   if (random_.chance(0.3)) options.window = 1 + random_.below(4);
   if (random_.chance(cache_share)) {
     settings.caches = settings.databases;
-    options.facts = {true, 24h};
+    options.facts = {24h};
     return options;
   }
   settings.has_atomic_multi = random_.chance(0.8);
-  options.has_transactions = random_.chance(0.9);
-  options.facts.has_large_transactions = options.has_transactions && random_.chance(0.85);
   return options;
 }
 
@@ -143,9 +140,6 @@ std::string RedisScenario::Impl::shape() const {
   const redis::RedisSettings& settings = settings_.settings;
   return std::to_string(gateways_.size()) + " gateways with " +
          std::to_string(settings.gateway.memory_bytes_max >> 10) + " KiB" +
-         (settings_.facts.has_large_transactions ? ", large transactions"
-          : settings_.has_transactions           ? ", small transactions"
-                                                 : "") +
          (settings.caches.empty() ? "" : ", a cache") +
          (settings.has_atomic_multi ? "" : ", no atomic_multi") +
          (settings.is_always_atomic ? ", always_atomic" : "");

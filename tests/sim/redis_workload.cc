@@ -81,7 +81,7 @@ RedisStep RedisWorkload::draw_step(Group& group, unsigned among, bool may_write)
   }
   step.element = static_cast<unsigned>(random_.below(std::max(group.elements, 1U)));
   step.target = step.key == 0 ? 1 : 0;
-  const bool may_use_both = atomicity_.has_transactions && step.key < 2 && (among & 3U) == 3;
+  const bool may_use_both = step.key < 2 && (among & 3U) == 3;
   if (kind < 0.04) {
     step.verb = StepVerb::erase;
   } else if (kind < 0.1) {
@@ -102,13 +102,13 @@ RedisStep RedisWorkload::draw_step(Group& group, unsigned among, bool may_write)
 
 RedisWorkload::Request::Part RedisWorkload::draw_part(Group& group, unsigned among,
                                                       bool is_script) {
-  if (!atomicity_.has_transactions || random_.chance(0.3)) among = 1U << draw_key(group, among);
+  if (random_.chance(0.3)) among = 1U << draw_key(group, among);
   Request::Part part{{}, is_script};
   const bool may_write = !is_script || random_.chance(0.6);
   for (uint64_t left = is_script ? 1 + random_.below(3) : 1; left > 0; --left)
     part.steps.push_back(draw_step(group, among, may_write));
   const RedisStep last = part.steps.back();
-  if (is_script && atomicity_.has_transactions && random_.chance(0.2) &&
+  if (is_script && random_.chance(0.2) &&
       (last.verb == StepVerb::insert || last.verb == StepVerb::append))
     part.steps.push_back({.verb = StepVerb::exists, .key = last.key, .is_listed = true});
   return part;
@@ -118,7 +118,7 @@ RedisWorkload::Request::Part RedisWorkload::draw_part(Group& group, unsigned amo
 redis::Arguments RedisWorkload::command_of(const Group& group, const Request::Part& part) {
   if (!part.is_script) return group.keys.command(part.steps[0]);
   unsigned declared = keys_of(part.steps);
-  if (atomicity_.has_transactions && random_.chance(0.6))
+  if (random_.chance(0.6))
     declared &= random_.chance(0.5) ? 0 : static_cast<unsigned>(random_.next());
   return group.keys.script(part.steps, declared);
 }
@@ -126,7 +126,7 @@ redis::Arguments RedisWorkload::command_of(const Group& group, const Request::Pa
 void RedisWorkload::add_request(Batch* batch) {
   if (random_.chance(0.05)) return add_each_key(batch);
   if (random_.chance(0.02)) return add_listing(batch);
-  if (atomicity_.has_transactions && random_.chance(batch->group->pairs)) return add_pair(batch);
+  if (random_.chance(batch->group->pairs)) return add_pair(batch);
   if (random_.chance(batch->group->ttls) && !batch->group->expires) return add_with_ttl(batch);
   if (random_.chance(batch->group->multis)) return add_multi(batch, kAllKeys, {});
   const bool is_script = random_.chance(batch->group->scripts);
@@ -138,11 +138,10 @@ void RedisWorkload::add_request(Batch* batch) {
 }
 
 void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisStep> watched) {
-  if ((atomicity_.is_always_atomic && !atomicity_.has_transactions) || random_.chance(0.3))
-    among = 1U << draw_key(*batch->group, among);
+  if (random_.chance(0.3)) among = 1U << draw_key(*batch->group, among);
   Request request{Request::Form::multi};
   request.is_atomic = !watched.empty() || atomicity_.is_always_atomic;
-  request.is_atomic_unless_split = atomicity_.has_transactions && atomicity_.has_atomic_multi;
+  request.is_atomic_unless_split = atomicity_.has_atomic_multi;
   request.watched = std::move(watched);
   batch->commands.push_back({"multi"});
   for (uint64_t left = 1 + random_.below(3); left > 0; --left) {
@@ -198,11 +197,9 @@ void RedisWorkload::add_each_key(Batch* batch) {
     verb = StepVerb::erase;
     keys = {draw_key(group, 3), draw_key(group, kAllKeys & ~3U)};
   }
-  if (atomicity_.is_always_atomic && !atomicity_.has_transactions) keys.resize(1);
   Request request{Request::Form::each_key};
   request.is_atomic = atomicity_.is_always_atomic;
-  request.is_atomic_unless_split =
-      verb == StepVerb::replace && atomicity_.has_transactions && atomicity_.has_atomic_multi;
+  request.is_atomic_unless_split = verb == StepVerb::replace && atomicity_.has_atomic_multi;
   request.reply_index = batch->commands.size();
   redis::Arguments& command = batch->commands.emplace_back();
   command.emplace_back(verb == StepVerb::read ? "mget" : verb == StepVerb::erase ? "del" : "mset");
@@ -222,8 +219,7 @@ void RedisWorkload::add_listing(Batch* batch) {
       {.form = Request::Form::listing,
        .parts = {{{{.verb = StepVerb::exists, .key = random_.below(kSerialKeysMax)}}}},
        .reply_index = batch->commands.size()});
-  if (!atomicity_.has_transactions || random_.chance(0.5))
-    return batch->commands.push_back({"keys", pattern});
+  if (random_.chance(0.5)) return batch->commands.push_back({"keys", pattern});
   batch->commands.push_back({"eval",
                              "local cursor, all = '0', {} repeat "
                              "local page = redis.call('scan', cursor, 'match', ARGV[1]) "
@@ -242,7 +238,7 @@ void RedisWorkload::add_read(Batch* batch, size_t key, RedisStep::Verb verb) {
 /// still the same.
 RedisPipeline RedisWorkload::watch(Batch batch) {
   std::set<size_t> keys{draw_key(*batch.group, kAllKeys)};
-  if (atomicity_.has_transactions) keys.insert(draw_key(*batch.group, kAllKeys));
+  keys.insert(draw_key(*batch.group, kAllKeys));
   batch.commands.push_back({"watch"});
   for (const size_t key : keys) {
     batch.commands[0].push_back(batch.group->keys.name(key));
@@ -255,7 +251,7 @@ RedisPipeline RedisWorkload::watch(Batch batch) {
     if (std::ranges::any_of(replies, [](const TimedReply& each) { return each.reply.is_error(); }))
       transaction.commands.push_back({"unwatch"});
     else
-      add_multi(&transaction, atomicity_.has_transactions ? kAllKeys : keys_of(watched), watched);
+      add_multi(&transaction, kAllKeys, watched);
     return pipeline_of(std::move(transaction));
   });
 }

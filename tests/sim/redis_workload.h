@@ -18,7 +18,7 @@ namespace kv {
 
 /// The settings that decide which commands are atomic (ATOMICITY in kv-redis(8)).
 struct RedisAtomicity {
-  bool has_transactions = true, has_atomic_multi = true, is_always_atomic = false;
+  bool has_atomic_multi = true, is_always_atomic = false;
 };
 
 class RedisWorkload {

@@ -469,7 +469,6 @@ FirstMapOptions SimCluster::first_map_options() {
     WantedKeyspace registers;
     registers.name = "cp";
     registers.kind = KeyspaceKind::cp;
-    registers.has_transactions = registers.has_large_transactions = options_.transactions;
     options.keyspaces.push_back(registers);
   }
   if (options_.lone) options.keyspaces.push_back({.name = "lone", .n = 1, .strict = true});

@@ -11,7 +11,6 @@ SimGateway::SimGateway(SimCluster& cluster, SimHost host, uint64_t seed, SimGate
       client_id_(random().next()),
       shared_(options_.settings, *this, random().next()) {
   shared_.check_keyspace = [](const std::string&) { return std::nullopt; };
-  shared_.has_transactions = [this](const std::string&) { return options_.has_transactions; };
   shared_.queues.facts_of = [this](std::string_view) { return options_.facts; };
   run();
 }

@@ -20,7 +20,6 @@ namespace kv {
 struct SimGatewayOptions {
   redis::RedisSettings settings;
   redis::DatabaseFacts facts;
-  bool has_transactions = true;
   size_t window = SIZE_MAX;  ///< With this many requests in flight, further batches wait.
   /// For each kind of request, the share that is held back for up to `delay_max`, and the share of
   /// its replies. A race often needs one kind to be slow while another is fast.

@@ -925,9 +925,9 @@ SimWorld impairments() {
 }
 
 /// Clients set no deadlines, and their tries wait in the sockets of paused coordinators.
-SimWorld old_clients() {
+SimWorld no_deadlines() {
   SimWorld world = retries();
-  world.name = "old_clients";
+  world.name = "no_deadlines";
   world.faults = "stall,partition,daemon_kill";
   world.sets_deadlines = false;
   world.memory_engine = 1;
@@ -996,7 +996,7 @@ const std::vector<SimWorld>& worlds() {
                                             cp_rounds(),
                                             damaged_hints(),
                                             failed_copies(),
-                                            old_clients(),
+                                            no_deadlines(),
                                             late_puts(),
                                             impairments(),
                                             restarts(),

@@ -90,8 +90,8 @@ Result<std::vector<std::string>> ordered_data_centres(const ClusterMap& map,
 }
 
 /// A single command uses the first coordinator that answers, so each new client begins at the next
-/// member. The map has no field for a client's turn in this rotation, and older members would
-/// refuse one. The turn is therefore the first byte of the client's public key.
+/// member. The map has no field for a client's turn in this rotation, so the turn is the
+/// first byte of the client's public key.
 uint8_t turn_of(BytesView public_key) {
   return static_cast<uint8_t>(public_key[0]);
 }
@@ -229,8 +229,8 @@ Result<ExitCode> add_with_given_key(Session& session, const HeldMap& held,
 Status check_rights_are_gone(const MapChanged& changed, const std::string& done,
                              const Messages& messages) {
   KV_TRY(check_is_enforced(changed.confirmations, done));
-  if (!changed.confirmations.missing.empty())
-    messages.say("warning: no answer from member " + listed(changed.confirmations.missing) +
+  if (!changed.confirmations.silent.empty())
+    messages.say("warning: no answer from member " + listed(changed.confirmations.silent) +
                  ", which goes by the old rights until it hears from another member");
   return {};
 }
@@ -255,33 +255,13 @@ Result<ExitCode> alter_client(Session& session, const AccessOptions& options,
   return ExitCode::done;
 }
 
-/// The voters decide whether the key is remembered, so the agreed map is read back.
 Result<ExitCode> remove_client(Session& session, const std::string& name,
                                const Messages& messages) {
   KV_ASSIGN(const HeldMap held, held_map(session));
-  std::string key;
   KV_ASSIGN(const MapChanged changed,
-            change_map(session, held, messages, [&](const ClusterMap& map) {
-              if (const ClientAccess* client = client_named(map, name)) key = client->key;
-              return without_client(map, name);
-            }));
+            change_map(session, held, messages,
+                       [&](const ClusterMap& map) { return without_client(map, name); }));
   KV_TRY(check_rights_are_gone(changed, "the key is revoked", messages));
-  const Result<ClusterMap> agreed =
-      ask_each(session.client(), {{changed.proposer, "map", Report()}}, session.settings().timeout)
-          .front()
-          .and_then(map_in);
-  // An admin who has removed its own key may no longer ask.
-  const bool is_own = key == session.client().keys().own.public_key;
-  if (is_own && !agreed && agreed.error().kind == ErrorKind::denied) return ExitCode::done;
-  if (!agreed || agreed->epoch < changed.epoch)
-    messages.say(
-        "warning: the key is revoked, but no member has confirmed that it is remembered: take it "
-        "out of scripts that run kv-access add --if-absent");
-  else if (!agreed->has_revoked(key))
-    messages.say(
-        "warning: the key is revoked, but not remembered, because a member runs an older version "
-        "or has not reported its version: take it out of scripts that run kv-access add "
-        "--if-absent");
   return ExitCode::done;
 }
 

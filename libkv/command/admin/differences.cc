@@ -81,8 +81,6 @@ Status check_same_keyspace(const ClusterMap& map, const WantedKeyspace& wanted) 
   }
   list.compare("--strict", present.strict, wanted.strict);
   list.compare("--lww", present.last_write_wins, wanted.last_write_wins);
-  list.compare("--transactions", present.transactions == TransactionMode::on,
-               wanted.has_transactions);
   list.compare("--ttl", format_duration(present.ttl), format_duration(wanted.ttl));
   list.compare("--bytes-max", format_size(present.bytes_max), format_size(wanted.bytes_max));
   list.compare("--group-by", key_groups_text(present.groups), key_groups_text(wanted.groups));

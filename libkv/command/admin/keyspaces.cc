@@ -17,13 +17,10 @@
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 #include "libkv/frontend/answers.h"
-#include "libkv/model/capabilities.h"
 
 namespace kv {
 
 namespace {
-
-constexpr Duration kPollInterval = 20ms;
 
 Report arguments_of(const WantedKeyspace& keyspace) {
   Report arguments = Report::object().set("name", keyspace.name);
@@ -31,7 +28,9 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   if (keyspace.r) arguments.set("r", *keyspace.r);
   if (keyspace.w) arguments.set("w", *keyspace.w);
   if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
-  if (keyspace.has_transactions) arguments.set("transactions", true);
+  // A coordinator of 0.6.0 needs both arguments.
+  if (keyspace.kind == KeyspaceKind::cp || keyspace.needs_transactions)
+    arguments.set("transactions", true).set("large_transactions", true);
   if (keyspace.bytes_max != 0) arguments.set("bytes_max", keyspace.bytes_max);
   if (keyspace.strict) arguments.set("strict", true);
   if (!keyspace.counts.empty()) {
@@ -45,90 +44,6 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   if (keyspace.last_write_wins) arguments.set("lww", true);
   if (keyspace.ttl > Duration::zero()) arguments.set("ttl", microseconds_of(keyspace.ttl));
   return arguments;
-}
-
-/// A member of an older version passes over what it does not know.
-Status check_made(const Report& made, const WantedKeyspace& wanted) {
-  if (wanted.kind == KeyspaceKind::cp && text_at(made, {"kind"}) != "cp")
-    return fail(ErrorKind::invalid, "keyspace " + wanted.name +
-                                        " was made, and not as cp: the member that was asked runs "
-                                        "an older version");
-  if (!wanted.counts.empty() && made.find("copies_by_dc") == nullptr)
-    return fail(ErrorKind::invalid, "keyspace " + wanted.name +
-                                        " was made without --placement: the member that was asked "
-                                        "runs an older version");
-  const bool has_ttl = find_at(made, {"ttl_seconds"}) != nullptr;
-  if (flag_at(made, {"lww"}) == wanted.last_write_wins && (has_ttl || wanted.ttl == Duration()))
-    return {};
-  return fail(ErrorKind::invalid, "keyspace " + wanted.name +
-                                      " was made without --lww or --ttl: the member that was "
-                                      "asked runs an older version");
-}
-
-/// Something that gives the cluster map a new format.
-struct MapFeature {
-  Capabilities bit;
-  const char* name;
-  const char* field;  ///< In the report of a keyspace that has it.
-};
-constexpr MapFeature kKeyGroupsFeature{kKnowsKeyGroups, "key groups", "group_by"};
-constexpr MapFeature kTransactionsFeature{kKnowsTransactions, "transactions", "transactions"};
-constexpr MapFeature kLargeTransactionsFeature{kKnowsLargeTransactions, "large transactions",
-                                               "large_transactions"};
-
-/// An older version refuses to start on a stored map with key groups or transactions. A member that
-/// missed that map could be downgraded, and would then serve by an outdated one.
-Status check_all_members_run(const Report& cluster, const MapFeature& feature) {
-  const auto has_it = [&](const Report& each) { return each.find(feature.field) != nullptr; };
-  if (std::ranges::any_of(elements_at(cluster, {"keyspaces"}), has_it)) return {};
-  for (const Report& member : elements_at(cluster, {"members"})) {
-    const bool runs =
-        text_at(member, {"liveness"}) == "alive" && flag_at(member, {"daemons", "kv-node"});
-    if (!runs && text_at(member, {"state"}) != "dead")
-      return fail(ErrorKind::unavailable, std::string("the first keyspace with ") + feature.name +
-                                              " needs all members, and member " +
-                                              shown_at(member, {"member"}) +
-                                              " is down: start it, or declare it dead");
-  }
-  return {};
-}
-
-/// An older member would create the keyspace without the feature.
-Status check_knows(const Informed& first, Capabilities bit, const char* feature) {
-  if ((number_at(first.report, {"capabilities"}) & bit) != 0) return {};
-  return fail(ErrorKind::invalid, "the member at " + first.endpoint +
-                                      " runs an older version, which has no " + feature +
-                                      ": upgrade all members first");
-}
-
-Status check_can_use(const MapFeature& feature, Client& client, Clock& clock, const Informed& first,
-                     Duration timeout) {
-  KV_TRY(check_knows(first, feature.bit, feature.name));
-  // A member that has just started, or is slow for a moment, gets half of the time.
-  const Instant deadline = clock.now() + timeout / 2;
-  Status all_run = check_all_members_run(first.report, feature);
-  while (!all_run && clock.now() < deadline) {
-    client.sleep(kPollInterval);
-    KV_ASSIGN(const Informed again, ask_first(client, clock, "cluster", Report(), timeout / 2));
-    all_run = check_all_members_run(again.report, feature);
-  }
-  return all_run;
-}
-
-/// A keyspace gets large transactions whenever that is possible. The voters check the versions of
-/// the other members.
-bool may_have_large_transactions(Client& client, Clock& clock, const Informed& first,
-                                 Duration timeout) {
-  return check_can_use(kLargeTransactionsFeature, client, clock, first, timeout / 2).has_value();
-}
-
-void warn_of_small_transactions(const Report& keyspace, const Messages& messages) {
-  if (!flag_at(keyspace, {"transactions"}) || flag_at(keyspace, {"large_transactions"})) return;
-  messages.say("warning: transactions are limited to " +
-               std::to_string(limits::small_transaction_keys_max) +
-               " keys, because a member is down or runs an older version: once all run this one, "
-               "repeat kv-keyspace alter " +
-               text_at(keyspace, {"name"}) + " --transactions");
 }
 
 /// Asks the coordinator that has made the change first, because another may be paused or lag.
@@ -147,14 +62,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   const Instant deadline = clock.now() + timeout;
   // First somebody who answers: then only the change itself can be lost without a word.
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
-  if (keyspace.groups.any())
-    KV_TRY(check_can_use(kKeyGroupsFeature, client, clock, first, timeout));
-  if (keyspace.bytes_max != 0) KV_TRY(check_knows(first, kKnowsSizeLimits, "size limits"));
-  if (keyspace.has_transactions)
-    KV_TRY(check_can_use(kTransactionsFeature, client, clock, first, timeout));
-  Report arguments = arguments_of(keyspace);
-  if (keyspace.has_transactions && may_have_large_transactions(client, clock, first, timeout))
-    arguments.set("large_transactions", true);
+  const Report arguments = arguments_of(keyspace);
   const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
                         allowance_for_map(number_at(first.report, {"partitions"}));
   const Result<msg::Told> told = client.ask(first.endpoint, "keyspace-create", arguments, left);
@@ -163,11 +71,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
   const uint64_t epoch = number_at(told->report, {"epoch"});
   wait_for_map(client, clock, first, epoch, timeout, messages);
-  KV_ASSIGN(Report made,
-            keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout));
-  KV_TRY(check_made(made, keyspace));
-  warn_of_small_transactions(made, messages);
-  return made;
+  return keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout);
 }
 
 Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace& keyspace,
@@ -241,62 +145,6 @@ Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
   }
 }
 
-/// Returns why the keyspace may still have an intent, or an empty string.
-/// Errors: unavailable (a member does not answer).
-Result<std::string> reason_for_intents(const ClusterSurvey& found, KeyspaceId keyspace,
-                                       Epoch since) {
-  std::string reason;
-  for (const MemberSurvey& member : found.members) {
-    if (is_declared_dead(found, member.member)) continue;
-    const std::string who = "member " + std::to_string(member.member);
-    if (!member.status || find_at(*member.status, {"node", "intents"}) == nullptr)
-      return fail(ErrorKind::unavailable,
-                  "new transactions are refused now, but " + who +
-                      " does not answer, and may have intents: run this again when it is back");
-    const Report& status = *member.status;
-    if (number_at(status, {"epoch"}) < since || flag_at(status, {"coordinator", "finishes_writes"}))
-      reason = who + " may still run a transaction";
-    if (flag_at(status, {"node", "searches_intents"}) ||
-        number_at(status, {"node", "epoch"}) < since)
-      reason = who + " is searching for intents";
-    for (const Report& oldest : elements_at(status, {"node", "oldest_intents"}))
-      if (number_at(oldest, {"keyspace"}) == keyspace) reason = who + " has intents to settle";
-  }
-  return reason;
-}
-
-/// Refuses new transactions, and waits until no intent is left, which an older version could not
-/// read.
-Status end_transactions(Session& session, const std::string& name, KeyspaceChange change,
-                        const Messages& messages) {
-  change.transactions = TransactionMode::ending;
-  KV_ASSIGN(const HeldMap held, held_map(session));
-  KV_TRY(with_changed_keyspace(held.map, name, change));
-  const Keyspace& keyspace = *held.map.keyspace(name);
-  if (!keyspace.may_have_intents()) return {};
-  KV_ASSIGN(const MapChanged ending,
-            change_map(session, held, messages, [&](const ClusterMap& map) {
-              return with_changed_keyspace(map, name, {.transactions = TransactionMode::ending});
-            }));
-  // Within one survey, a kv-node can answer before the last transaction has locked its key.
-  unsigned clean_surveys = 0;
-  for (LongWait wait(session.client());; wait.pause()) {
-    KV_ASSIGN(const ClusterSurvey found,
-              survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
-    // If somebody has changed the flag meanwhile, the change that follows reports it.
-    const auto is_ending = [&](const Report& each) {
-      return text_at(each, {"name"}) == name && flag_at(each, {"transactions_ending"});
-    };
-    if (number_at(found.ring, {"epoch"}) >= ending.epoch &&
-        std::ranges::none_of(elements_at(found.ring, {"keyspaces"}), is_ending))
-      return {};
-    KV_ASSIGN(const std::string reason, reason_for_intents(found, keyspace.id, ending.epoch));
-    clean_surveys = reason.empty() ? clean_surveys + 1 : 0;
-    if (clean_surveys == 2) return {};
-    if (!reason.empty() && wait.is_due()) messages.say("waiting: " + reason);
-  }
-}
-
 bool has_same_rows(const Placement& a, const Placement& b) {
   return std::ranges::equal(a.table, b.table, {}, &PartitionRow::changed, &PartitionRow::changed);
 }
@@ -325,18 +173,7 @@ Result<MapChanged> try_change(Session& session, const std::string& name,
 }  // namespace
 
 Result<Report> change_keyspace(Session& session, const std::string& name,
-                               const KeyspaceChange& wanted, const Messages& messages) {
-  KeyspaceChange change = wanted;
-  if (change.transactions == TransactionMode::off)
-    KV_TRY(end_transactions(session, name, change, messages));
-  if (change.transactions == TransactionMode::on) {
-    const Duration timeout = session.settings().timeout;
-    KV_ASSIGN(const Informed first,
-              ask_first(session.client(), session.clock(), "cluster", Report(), timeout));
-    KV_TRY(check_can_use(kTransactionsFeature, session.client(), session.clock(), first, timeout));
-    change.allows_large_transactions =
-        may_have_large_transactions(session.client(), session.clock(), first, timeout);
-  }
+                               const KeyspaceChange& change, const Messages& messages) {
   constexpr unsigned kProofsMax = 5;
   for (unsigned proofs = 1;; ++proofs) {
     bool proof_is_outdated = false;
@@ -347,13 +184,9 @@ Result<Report> change_keyspace(Session& session, const std::string& name,
           "keyspace " + name + " is read-only now, but the coordinator of member " +
               listed(changed->confirmations.missing) +
               " has not confirmed it, and may still accept writes: run this again when it answers");
-    if (changed) {
-      KV_ASSIGN(Report keyspace,
-                keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
-                                      session.settings().timeout));
-      if (change.transactions) warn_of_small_transactions(keyspace, messages);
-      return keyspace;
-    }
+    if (changed)
+      return keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
+                                   session.settings().timeout);
     if (!proof_is_outdated || proofs == kProofsMax) return fail(changed.error());
   }
 }
@@ -504,7 +337,7 @@ std::string keyspaces_text(const Report& keyspaces) {
                     shown_at(keyspace, {"n"}), replicas_text(keyspace, "r"),
                     replicas_text(keyspace, "w"), shown_at(keyspace, {"strict"}),
                     shown_at(keyspace, {"created_epoch"})});
-  // The first release had no such columns: they stand there only where one has something to say.
+  // Further columns appear only if some keyspace has a value in them.
   const auto add_column = [&](const char* name, const auto& text_of) {
     std::vector<std::string> cells;
     for (const Report& keyspace : keyspaces.elements()) cells.push_back(text_of(keyspace));
@@ -520,10 +353,7 @@ std::string keyspaces_text(const Report& keyspaces) {
   add_column("FIELDS", [](const Report& keyspace) { return shown_at(keyspace, {"group_fields"}); });
   add_column("READ-ONLY", flag_cell("read_only"));
   add_column("PROTECTED", flag_cell("protected"));
-  add_column("TRANSACTIONS", [](const Report& keyspace) {
-    return flag_at(keyspace, {"transactions_ending"}) ? "ending"
-                                                      : flag_cell("transactions")(keyspace);
-  });
+  add_column("TRANSACTIONS", flag_cell("transactions"));
   add_column("BYTES-MAX", [](const Report& keyspace) {
     const uint64_t limit = number_at(keyspace, {"bytes_max"});
     return limit == 0 ? "-" : format_size(limit);

@@ -8,7 +8,6 @@
 #include "libkv/cli/message.h"
 #include "libkv/command/admin/map_wait.h"
 #include "libkv/command/session.h"
-#include "libkv/model/capabilities.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
@@ -16,8 +15,7 @@ namespace kv {
 struct HeldMap {
   Endpoint endpoint;  ///< The coordinator that told it.
   ClusterMap map;
-  MemberNumber member = 0;        ///< Its member; 0 if an older version does not say.
-  Capabilities capabilities = 0;  ///< That it and its kv-gossip have.
+  MemberNumber member = 0;  ///< Its member.
 };
 /// Errors: as of ask_first().
 /// `may_be_old`: also of a member that was removed, and hears of no changes.

@@ -93,6 +93,8 @@ class MapWait {
       } else if (answers[i] || answers[i].error().kind == ErrorKind::denied) {
         behind_.erase(number_of(*rows[i]));
       }
+      if (answers[i] || answers[i].error().kind == ErrorKind::denied)
+        answered_.insert(number_of(*rows[i]));
       if (std::string reason = reason_to_wait(*rows[i], answers[i], epoch_); !reason.empty()) {
         reasons.push_back(std::move(reason));
       } else if (view_is_new) {
@@ -109,6 +111,8 @@ class MapWait {
     for (const Report& row : elements_at(view_, {"members"}))
       if (text_at(row, {"state"}) != "dead" && !confirmed_.contains(number_of(row)))
         result.missing.push_back(number_of(row));
+    for (const MemberNumber member : result.missing)
+      if (!answered_.contains(member)) result.silent.push_back(member);
     result.behind.assign(behind_.begin(), behind_.end());
     return result;
   }
@@ -140,6 +144,7 @@ class MapWait {
   Report view_;                       ///< The members, and which of their daemons run.
   std::set<MemberNumber> done_;       ///< These are not asked again.
   std::set<MemberNumber> confirmed_;  ///< Their coordinators have the map.
+  std::set<MemberNumber> answered_;   ///< If only to deny a client that was just removed.
   std::set<MemberNumber> behind_;     ///< Their coordinators have an older one.
 };
 
@@ -155,7 +160,7 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
            " does not enforce the change yet, as it has an older cluster map";
   if (status && finishes_writes(*status))
     return "the coordinator at " + text_at(row, {"endpoint"}) +
-           " has not finished its earlier writes to a read-only keyspace, or its last transactions";
+           " has not finished its earlier writes to a read-only keyspace";
   for (const std::string place : {"coordinator", "gossip", "node", "repair"}) {
     const std::string daemon = "kv-" + place;
     const bool is_up = text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon});

@@ -25,6 +25,7 @@ struct Confirmations {
   bool any = false;
   std::vector<MemberNumber> missing = {};  ///< Whether these members run or not.
   std::vector<MemberNumber> behind = {};   ///< Those of them that last answered with an older map.
+  std::vector<MemberNumber> silent = {};   ///< Those of them that never answered.
 };
 
 /// For a change that takes a right away, which `done` describes. Errors: unknown, if a coordinator

@@ -157,9 +157,6 @@ class MemberCommand {
     Result<ExitCode> code = change(wanted);
     if (!code && code.error().kind == ErrorKind::unavailable) KV_TRY(check_others_have_key(wanted));
     if (code || code.error().kind != ErrorKind::invalid) return code;
-    // That member may have joined a moment ago, so a retry can succeed.
-    if (code.error().what.find(" has not reported its version") != std::string::npos)
-      return fail(ErrorKind::unavailable, code.error().what);
     const Result<HeldMap> held = held_map(session_);
     if (held && code.error().what.find(" belongs to cluster ") != std::string::npos &&
         is_in_another_listed_cluster(wanted, held->map)) {
@@ -221,11 +218,9 @@ class MemberCommand {
       return check_is_off(session_, map, wanted.member, dead_plan_.given_up, deadline);
     if (wanted.action == MemberChange::Action::endpoint)
       return check_has_moved(session_, map, introduced_);
-    // An older version may replace a member, except while N rises.
-    const bool rises = (capabilities_in_use(map) & kRaisesInSteps) != 0;
     if (wanted.action == MemberChange::Action::add ||
-        (wanted.action == MemberChange::Action::replace && rises))
-      return check_version(session_, map, wanted.endpoint);
+        wanted.action == MemberChange::Action::replace)
+      return check_version(session_, wanted.endpoint);
     return {};
   }
 

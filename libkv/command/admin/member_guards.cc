@@ -8,7 +8,6 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/ring/member_checks.h"
-#include "libkv/ring/proposal_check.h"
 
 namespace kv {
 
@@ -133,8 +132,7 @@ Status check_never_was_member(Session& session, const ClusterMap& map, MemberNum
       return fail(ErrorKind::invalid, "member " + std::to_string(member) +
                                           " was removed or declared dead: join with a new number "
                                           "and an empty directory, and keep the old one");
-    // A member before version 0.5.0 does not know the question.
-    if (known || known.error().kind == ErrorKind::invalid) {
+    if (known) {
       ++answers;
     } else {
       silence = fail(known.error());
@@ -143,16 +141,14 @@ Status check_never_was_member(Session& session, const ClusterMap& map, MemberNum
   return 2 * answers > questions.size() ? Status() : silence;
 }
 
-Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip) {
+Status check_version(Session& session, const Endpoint& gossip) {
   KV_ASSIGN(const msg::HelloDone answer,
             ask_gossip<msg::HelloDone>(session.client(), gossip, msg::Hello{1, 0, ""}, {},
                                        session.clock(),
                                        session.clock().now() + session.settings().timeout));
-  const Capabilities needed = capabilities_in_use(map);
-  if ((capabilities_of(answer.capabilities, answer.software) & needed) == needed) return {};
+  if (!is_too_old(release_of(answer.capabilities))) return {};
   return fail(ErrorKind::invalid, "member " + std::to_string(answer.member) + " runs " +
-                                      answer.software +
-                                      ", which would misread this cluster's map: upgrade it first");
+                                      too_old_text() + ": upgrade it first");
 }
 
 }  // namespace kv

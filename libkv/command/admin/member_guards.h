@@ -26,8 +26,8 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
 /// the map's endpoint.
 Status check_has_moved(Session& session, const ClusterMap& map, const msg::Introduced& moved);
 
-/// Refuses a new member whose version would misread the map.
-Status check_version(Session& session, const ClusterMap& map, const Endpoint& gossip);
+/// Refuses a new member whose release is too old.
+Status check_version(Session& session, const Endpoint& gossip);
 
 /// Refuses a number that a voter remembers from an earlier map. Errors: invalid; unavailable or
 /// denied unless most voters answer. REQUIRES: `map` does not have the member.

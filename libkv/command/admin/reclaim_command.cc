@@ -114,9 +114,7 @@ class Reclaim {
     if (task->heard_at && session_.clock().now() - *task->heard_at < kReclaimSilenceMax) return;
     task->is_over = true;
     task->last = {};
-    task->failure = why.find("knows no verb") != std::string::npos ? "it runs an older version"
-                    : why.empty()                                  ? "it does not answer"
-                                                                   : why;
+    task->failure = why.empty() ? "it does not answer" : why;
   }
 
   Status wait_for(const std::string& verb, const std::string& activity,
@@ -152,8 +150,8 @@ class Reclaim {
     }
     if (std::ranges::none_of(purges, &ReclaimTask::leads))
       problems.insert(
-          "nothing was purged, because the kv-repair that leads purges has not answered, or runs "
-          "an older version: see kv-status");
+          "nothing was purged, because the kv-repair that leads purges has not answered: "
+          "see kv-status");
     for (const ReclaimTask& task : compactions) {
       const std::string why = task.failure.empty() ? text_at(task.last, {"failure"}) : task.failure;
       if (!why.empty())

@@ -163,8 +163,7 @@ class RepairNow {
     if (any) return proofs;
     if (options_.member && !silence.empty() && kind == ErrorKind::unavailable)
       silence = "member " + std::to_string(*options_.member) + " does not answer: " + silence;
-    return fail(kind,
-                silence.empty() ? "no kv-repair answers, or all run an older version" : silence);
+    return fail(kind, silence.empty() ? "no kv-repair answers" : silence);
   }
 
   void add(uint64_t member, const Report& row, std::vector<Proof>* proofs) const {

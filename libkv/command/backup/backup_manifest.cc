@@ -134,7 +134,6 @@ std::string manifest_text(const Backup& backup, BytesView map_bytes) {
        << hash64(map_bytes) << '\n';
   for (const auto& [name, saved] : backup.saved)
     text << "keyspace " << name << ' ' << saved.keys << '\n';
-  // Version 0.3.0 stops reading at this line, because its third word is not a number.
   text << "series " << backup.series << " rank " << microseconds_of(backup.rank) << '\n';
   for (const auto& [name, saved] : backup.saved)
     for (size_t i = 0; i < saved.files.size(); ++i)

@@ -186,8 +186,6 @@ Status BackupStore::write_file(const std::string& path,
 }
 
 Status BackupStore::commit(Backup* backup) {
-  // A restore does not need the flag, and with it version 0.4.0 could not read the backup.
-  for (Keyspace& keyspace : backup->map.keyspaces) keyspace.has_large_transactions = false;
   const std::string map_bytes = encode_map(backup->map);
   const auto write_text = [this](const char* name, const std::string& text) {
     return write_file(partial() + name, [&text](ByteSink& sink) { return sink.write(text); });

@@ -142,8 +142,6 @@ class BackupRun {
     if (code == ExitCode::local || code == ExitCode::denied) return saved;
     const Result<HeldMap> after = held_map(session_);
     const Keyspace* now = after ? after->map.keyspace(name) : &keyspace;
-    if (saved && now != nullptr && now->may_have_intents() && !keyspace.may_have_intents())
-      saved = note_torn(name, "transactions were turned on meanwhile");
     if (now != nullptr && now->id != keyspace.id) {
       note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
     } else if (now == nullptr && !saved) {
@@ -195,7 +193,7 @@ class BackupRun {
     saved.is_unchecked = file.is_unchecked && keyspace.kind == KeyspaceKind::ap;
     if (saved.is_unchecked) warn_of_unchecked_scan(name, messages_);
     inform(file.summary);
-    if (keyspace.may_have_intents()) saved.transactions = SavedTransactions::whole;
+    if (keyspace.kind == KeyspaceKind::cp) saved.transactions = SavedTransactions::whole;
     return file.why_torn.empty() ? Status() : note_torn(name, file.why_torn);
   }
 

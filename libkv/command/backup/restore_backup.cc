@@ -79,23 +79,7 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
   if (step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create)
     KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
                            session.settings().timeout, messages));
-  if (!step.protects) return {};
-  const Result<Report> changed = change_keyspace(session, name, {.is_protected = true}, messages);
-  if (!changed && changed.error().kind != ErrorKind::invalid) return fail(changed.error());
-  // Members before 0.4.0 refuse the flag, which must not keep the data from them.
-  if (!changed)
-    messages.say("warning: keyspace " + name + " is not protected: " + changed.error().what);
-  return {};
-}
-
-Status set_size_limit(Session& session, const KeyspaceStep& step, const Messages& messages) {
-  const std::string& name = step.wanted.name;
-  const Result<Report> changed =
-      change_keyspace(session, name, {.bytes_max = step.bytes_max}, messages);
-  if (!changed && changed.error().kind != ErrorKind::invalid) return fail(changed.error());
-  // Members before 0.5.0 refuse it.
-  if (!changed)
-    messages.say("warning: keyspace " + name + " has no size limit: " + changed.error().what);
+  if (step.protects) KV_TRY(change_keyspace(session, name, {.is_protected = true}, messages));
   return {};
 }
 
@@ -105,8 +89,7 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
                    const ClusterMap& saved, const Messages& messages) {
   if (clients.empty() && saved.revoked_keys.empty()) return {};
   KV_ASSIGN(const HeldMap held, held_map(session));
-  const bool takes_revoked =
-      saved.cluster != held.map.cluster && (held.capabilities & kKnowsRevokedKeys) != 0;
+  const bool takes_revoked = saved.cluster != held.map.cluster;
   if (clients.empty() && !takes_revoked) return {};
   const auto with_clients = [&](ClusterMap next) -> Result<ClusterMap> {
     ++next.epoch;
@@ -185,7 +168,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     code = combine(code, restore_keys(session, *keys, own, messages));
     if (step.bytes_max != 0 && code == ExitCode::done)
-      KV_TRY(set_size_limit(session, step, messages));
+      KV_TRY(change_keyspace(session, step.wanted.name, {.bytes_max = step.bytes_max}, messages));
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, backup.map, messages));

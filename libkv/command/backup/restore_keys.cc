@@ -25,8 +25,8 @@ namespace kv {
 namespace {
 
 constexpr uint64_t kRestoreMessagesMax = 10;
-/// An older member takes the time that is left, and not the instant: by so much two expiry instants
-/// may differ and yet be of one value.
+/// Early releases stored the time that was left, and not the instant: by so much two expiry
+/// instants may differ and yet be of one value.
 constexpr Duration kExpirySlack = 1s;
 
 struct Restored {

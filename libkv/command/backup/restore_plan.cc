@@ -19,8 +19,7 @@ WantedKeyspace settings_in(const ClusterMap& map, const std::string& name) {
                         .ttl = keyspace.ttl,
                         .kind = keyspace.kind,
                         .counts = placement.counts,
-                        .groups = keyspace.groups,
-                        .has_transactions = keyspace.transactions == TransactionMode::on};
+                        .groups = keyspace.groups};
   if (keyspace.kind == KeyspaceKind::cp) return wanted;
   wanted.r = keyspace.r_quorum ? static_cast<uint8_t>(*keyspace.r_quorum) : keyspace.final_r();
   wanted.w = keyspace.w_quorum ? static_cast<uint8_t>(*keyspace.w_quorum) : keyspace.final_w();
@@ -71,7 +70,6 @@ std::string keyspace_settings_text(const WantedKeyspace& wanted) {
   };
   std::string text = kind_text(wanted) + ", " + copies_text(wanted);
   if (wanted.r) text += ", R=" + replicas_text(*wanted.r) + ", W=" + replicas_text(*wanted.w);
-  if (wanted.has_transactions) text += ", transactions";
   if (wanted.strict) text += ", strict";
   if (wanted.groups.any()) text += ", " + groups_text(wanted.groups);
   return wanted.ttl > Duration::zero() ? text + ", ttl " + format_duration(wanted.ttl) : text;
@@ -111,9 +109,6 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
     step.wanted.groups = there->groups;
     step.action = Action::alter;
     step.change = {.r = step.wanted.r, .w = step.wanted.w, .ttl = step.wanted.ttl};
-    // Applications that use the keyspace may have come to depend on transactions.
-    step.wanted.has_transactions |= there->has_transactions;
-    if (saved.has_transactions) step.change.transactions = TransactionMode::on;
     if (saved.kind == KeyspaceKind::ap) step.change.strict = step.wanted.strict;
   } else {
     KV_ASSIGN(step.wanted, fit_to_hosts(saved, present));

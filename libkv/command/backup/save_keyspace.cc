@@ -49,7 +49,7 @@ class KeyspaceSave {
  public:
   KeyspaceSave(Session& session, BackupStore& store, const SaveRequest& request)
       : session_(session), store_(store), request_(request) {
-    if (request.keyspace.may_have_intents())
+    if (request.keyspace.kind == KeyspaceKind::cp)
       chase_.emplace(ChaseSettings{request.keyspace.name, session.settings().timeout},
                      system_entropy() | 1);
   }

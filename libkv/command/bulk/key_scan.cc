@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "libkv/cli/progress.h"
-#include "libkv/model/value_outline.h"
 
 namespace kv {
 
@@ -21,9 +20,7 @@ msg::ScanDone PendingPage::wait() {
 
 KeyScan::KeyScan(Session& session, const ScanRange& range, msg::ClientScan request,
                  std::optional<uint64_t> keys_max)
-    : session_(session),
-      outlines_(request.outlined),
-      cursor_(range, std::move(request), keys_max) {}
+    : session_(session), cursor_(range, std::move(request), keys_max) {}
 
 Result<std::vector<msg::KeyRecord>> KeyScan::next() {
   while (!cursor_.is_over()) {
@@ -36,9 +33,6 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
     }
     // A page may have met nothing but tombstones.
     if (page.records.empty()) continue;
-    // A coordinator of the first release sends values all the same.
-    if (outlines_ && !page.outlined)
-      for (msg::KeyRecord& found : page.records) outline_values(&found.record);
     return std::move(page.records);
   }
   return std::vector<msg::KeyRecord>();

@@ -57,7 +57,6 @@ class KeyScan final : public RecordPages {
  private:
   Session& session_;
   std::optional<PendingPage> asked_;
-  const bool outlines_;
   ScanCursor cursor_;
 };
 

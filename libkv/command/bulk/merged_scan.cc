@@ -148,18 +148,11 @@ Status MergedScan::take_pages() {
       want_page(index);
       continue;
     }
-    // A kv-node or coordinator before 0.3.0 cannot read by partition.
-    if (done.answer == Answer::invalid || (done.answer == Answer::ok && done.partitions == 0))
-      can_read_spans_ = false;
-    if (!can_read_spans_ && stream_count_ > 1) {
-      open_streams(1);
-      return {};
-    }
     const uint32_t known_doubtful = stream.cursor.doubtful();
     KV_TRY(stream.cursor.take(done));
     note_coverage(done);
     streams_doubtful_ += stream.cursor.doubtful() - known_doubtful;
-    if (done.keyspace != 0) whole_.expect_keyspace(done.keyspace);
+    whole_.expect_keyspace(done.keyspace);
     if (done.more && stream_count_ == 1) span_ = done.span;
     if (!done.records.empty()) keep_page(stream, std::move(done));
   }
@@ -184,9 +177,7 @@ void MergedScan::keep_page(Stream& stream, msg::ScanDone done) {
 
 size_t MergedScan::fitting_streams() const {
   const size_t fitting = kAllPagesBytes / (kRowBytes + static_cast<size_t>(mean_value_bytes_));
-  return can_read_spans_
-             ? std::clamp<size_t>(std::min<size_t>(span_.size(), fitting), 1, kStreamsMax)
-             : 1;
+  return std::clamp<size_t>(std::min<size_t>(span_.size(), fitting), 1, kStreamsMax);
 }
 
 /// New streams discard the pages that are held, so their number rises only now and then.

@@ -7,8 +7,7 @@
 //   partition 2   c  e  …  ┘
 //
 // Memory is bounded: with many partitions or large values, a stream covers several partitions. The
-// first page is a plain one, so a small range needs one request. Members before 0.3.0 get only such
-// pages.
+// first page is a plain one, so a small range needs one request.
 //
 // Not thread-safe.
 #pragma once
@@ -98,7 +97,6 @@ class MergedScan {
   bool outlined_;
   PartitionSpan span_;  // Of the whole range. Unset until a page has told it.
   size_t stream_count_ = 1, next_stream_count_ = 1;
-  bool can_read_spans_ = true;
   bool has_lowered_quorum_ = false, is_unchecked_ = false;
   std::string gap_;
   uint64_t bytes_since_opening_ = 0;

@@ -34,18 +34,6 @@ UnorderedScan::UnorderedScan(Session& session, const ScanRange& range, msg::Clie
       segment_(segment),
       left_(whole_.is_over() ? 0 : keys_max.value_or(UINT64_MAX)) {}
 
-/// An older coordinator ignores the span, and its page would repeat the keys of other spans. A
-/// newer one answers *invalid* if a kv-node does so.
-Status UnorderedScan::take(ScanCursor& cursor, const msg::ScanDone& page) {
-  has_met_old_version_ = page.answer == Answer::invalid;
-  if (page.answer != Answer::ok || page.partitions != 0) return cursor.take(page);
-  has_met_old_version_ = true;
-  return fail(
-      ErrorKind::unavailable,
-      "the coordinator is of a version before 0.3.0, which reads only in key order: upgrade "
-      "it, or leave --unordered and --segment out");
-}
-
 /// An empty span reaches no kv-node. Its reply tells the number of partitions and the keyspace's
 /// id.
 Status UnorderedScan::find_partitions() {
@@ -53,7 +41,7 @@ Status UnorderedScan::find_partitions() {
   msg::ClientScan request = probe.request();
   request.records_max = 1;
   const msg::ScanDone page = PendingPage(session_, std::move(request)).wait();
-  KV_TRY(take(probe, page));
+  KV_TRY(probe.take(page));
   whole_.expect_keyspace(page.keyspace);
   const auto boundary = [&](uint64_t segments) {
     return static_cast<uint32_t>(page.partitions * segments / segment_.count);
@@ -90,7 +78,7 @@ Result<std::vector<msg::KeyRecord>> UnorderedScan::next() {
     spans_.pop_front();
     msg::ScanDone page = span.page.wait();
     const uint32_t known_doubtful = span.cursor.doubtful();
-    KV_TRY(take(span.cursor, page));
+    KV_TRY(span.cursor.take(page));
     doubtful_ += span.cursor.doubtful() - known_doubtful;
     span.records += page.records.size();
     if (page.records.size() > left_) page.records.resize(left_);

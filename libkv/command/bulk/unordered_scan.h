@@ -31,11 +31,9 @@ class UnorderedScan final : public RecordPages {
   UnorderedScan(Session& session, const ScanRange& range, msg::ClientScan request, Segment segment,
                 std::optional<uint64_t> keys_max);
 
-  /// Errors: those of ScanCursor::take(); unavailable, if a coordinator is of an older version.
+  /// Errors: those of ScanCursor::take().
   Result<std::vector<msg::KeyRecord>> next() override;
   void warn_if_doubtful(const Messages& messages) const override;
-  /// True if next() may have failed because a member cannot read by partition.
-  bool has_met_old_version() const { return has_met_old_version_; }
 
  private:
   struct Span {
@@ -46,14 +44,12 @@ class UnorderedScan final : public RecordPages {
   Status find_partitions();
   void open_spans();
   uint32_t span_width() const;
-  Status take(ScanCursor& cursor, const msg::ScanDone& page);
 
   Session& session_;
   ScanCursor whole_;  // Each span's cursor begins as a copy of it.
   const Segment segment_;
   uint64_t left_;
   bool has_begun_ = false;
-  bool has_met_old_version_ = false;
   uint32_t next_partition_ = 0, end_partition_ = 0;
   std::deque<Span> spans_;
   uint64_t partitions_read_ = 0, records_read_ = 0, doubtful_ = 0;

@@ -87,13 +87,10 @@ Status check(const ScanOptions& options) {
   return {};
 }
 
-ExitCode print_count(Session& session, UnorderedScan& unordered, KeyScan& ordered,
-                     const ScanOptions& options, const Messages& messages) {
-  Result<uint64_t> count = count_keys(session, unordered);
-  const bool needs_order = unordered.has_met_old_version() && !options.segment;
-  if (needs_order) count = count_keys(session, ordered);
+ExitCode print_count(Session& session, UnorderedScan& scan, const Messages& messages) {
+  const Result<uint64_t> count = count_keys(session, scan);
   if (!count) return tell_failure(messages, count.error());
-  needs_order ? ordered.warn_if_doubtful(messages) : unordered.warn_if_doubtful(messages);
+  scan.warn_if_doubtful(messages);
   return print(messages, std::to_string(*count) + "\n");
 }
 
@@ -124,7 +121,7 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   const msg::ClientScan request = request_for(*session, options);
   KeyScan ordered(*session, options.range, request, options.limit);
   UnorderedScan unordered(*session, options.range, request, *segment, options.limit);
-  if (options.count) return print_count(*session, unordered, ordered, options, messages);
+  if (options.count) return print_count(*session, unordered, messages);
   RecordPages& scan =
       options.unordered || options.segment ? static_cast<RecordPages&>(unordered) : ordered;
   Output output;

@@ -1,13 +1,10 @@
 #include "libkv/command/keys/txn_command.h"
 
-#include "libkv/command/ask_coordinators.h"
 #include "libkv/command/filter.h"
 #include "libkv/command/keys/transaction_text.h"
 #include "libkv/command/outcome.h"
-#include "libkv/command/report_path.h"
 #include "libkv/frontend/conflict_pause.h"
 #include "libkv/frontend/put_ttl.h"
-#include "libkv/model/capabilities.h"
 
 namespace kv {
 
@@ -17,15 +14,7 @@ Result<msg::PutDone> transact(Session& session, msg::ClientTxn txn) {
   KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
   msg::PutDone done = session.client().transact(std::move(txn));
   if (done.answer == Answer::ok) return done;
-  Error error = error_of_transaction(done);
-  if (done.detail.find("no answer") != std::string::npos) {
-    // An older coordinator skips the request.
-    const auto first = ask_first(session.client(), session.clock(), "cluster", Report(), 200ms);
-    if (first && (number_at(first->report, {"capabilities"}) & kKnowsTransactions) == 0)
-      error.what += "; the member at " + first->endpoint +
-                    " runs an older version, which has no transactions: upgrade all members first";
-  }
-  return fail(error);
+  return fail(error_of_transaction(done));
 }
 
 /// Returns what is to be printed.

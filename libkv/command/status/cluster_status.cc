@@ -57,6 +57,8 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
   row.set("answers", member.status.has_value());
   if (!member.status) row.set("why", member.why);
   if (is_too_old(survey, member)) row.set("too_old", true);
+  if (const std::string release = release_seen(survey, member.member); !release.empty())
+    row.set("release", release);
   row.set("seen", seen(survey, member.member)).set("daemons", daemons(survey, member));
   row.set("elsewhere", is_elsewhere(survey, member)).set("epoch", copy_at(member, {"epoch"}));
   for (const char* name :
@@ -143,6 +145,18 @@ std::string silent_daemons_text(const Report& status) {
   return text.empty() ? text : text + "; ";
 }
 
+/// Returns a line about the members that run an older release than others, or an empty string.
+std::string upgrade_text(const Report& status) {
+  std::map<std::string, std::vector<MemberNumber>> by_release;
+  for (const Report& row : elements_at(status, {"members"}))
+    if (row.find("release") != nullptr && text_at(row, {"state"}) != "dead")
+      by_release[text_at(row, {"release"})].push_back(
+          static_cast<MemberNumber>(number_at(row, {"member"})));
+  if (by_release.size() < 2) return "";
+  return "upgrade: member " + listed(by_release.begin()->second) + " runs release " +
+         by_release.begin()->first + ", and the others " + by_release.rbegin()->first + "\n";
+}
+
 Report list_of(std::vector<std::string> texts) {
   Report list = Report::array();
   for (std::string& text : texts) list.append(std::move(text));
@@ -153,7 +167,7 @@ Report list_of(std::vector<std::string> texts) {
 
 Report status_of(const ClusterSurvey& survey) {
   Report status = Report::object();
-  for (const char* name : {"cluster", "epoch", "partitions", "voters"}) {
+  for (const char* name : {"cluster", "epoch", "partitions", "voters", "release"}) {
     const Report* value = survey.ring.find(name);
     status.set(name, value == nullptr ? Report() : *value);
   }
@@ -201,6 +215,7 @@ std::string status_text(const Report& status) {
     out.append("trouble: ").append(text.as_text().value_or("")).append("\n");
   for (const Report& text : elements_at(status, {"purge_waits"}))
     out.append("purge: waits for ").append(text.as_text().value_or("")).append("\n");
+  out += upgrade_text(status);
   return out;
 }
 

@@ -24,12 +24,12 @@ void store_answer(const Report& answer, size_t verb, MemberSurvey* member) {
   if (verb == 2) member->roots = answer;
 }
 
-/// None: denied, or a coordinator of the first release, which does not know the question.
+/// Returns nothing if this client may not read the map.
 Result<std::optional<ClusterMap>> map_to_plan_by(Client& client, const Endpoint& endpoint,
                                                  Duration timeout) {
   const auto told = ask_each(client, {{endpoint, "map", Report()}}, timeout);
   const auto kind = told[0] ? std::nullopt : std::optional(told[0].error().kind);
-  if (kind == ErrorKind::denied || kind == ErrorKind::invalid) return std::nullopt;
+  if (kind == ErrorKind::denied) return std::nullopt;
   if (kind) return fail(told[0].error());
   KV_ASSIGN(ClusterMap map, map_in(*told[0]));
   return map;
@@ -217,15 +217,19 @@ bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {
 }
 
 bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member) {
-  // Versions before 0.3.0 are recognised by fields that their reports lack.
-  const bool is_old = (member.gossip().answered && !member.gossip().start_judged.has_value()) ||
-                      (member.node().answered && !member.node().copies_damaged) ||
-                      (member.cluster && !member.view().capabilities);
-  const auto sees_groups = [](const MemberSurvey& other) {
-    return std::ranges::any_of(other.view().keyspaces,
-                               [](const auto& each) { return each.group_by.has_value(); });
-  };
-  return is_old && std::ranges::any_of(survey.members, sees_groups);
+  // In a cluster that is too old as a whole, only its own report shows that.
+  bool is_old = member.cluster && is_too_old(release_of(member.view().capabilities.value_or(0)));
+  for_each_view(survey, member.member,
+                [&](MemberNumber, const SeenMember& row) { is_old = is_old || row.too_old; });
+  return is_old;
+}
+
+std::string release_seen(const ClusterSurvey& survey, MemberNumber member) {
+  std::string release;
+  for_each_view(survey, member, [&](MemberNumber, const SeenMember& row) {
+    if (release.empty()) release = row.release;
+  });
+  return release;
 }
 
 }  // namespace kv

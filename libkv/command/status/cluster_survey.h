@@ -112,7 +112,9 @@ inline bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);
 /// It does not answer where the map says, and yet others hear that its kv-coordinator runs.
 bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member);
-/// True if one of its daemons is of a version that cannot read the present cluster map.
+/// Returns true if one of its daemons has a release that this one does not serve beside.
 bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member);
+/// Returns the release of its oldest daemon, such as `0.7`, or an empty string if nobody knows it.
+std::string release_seen(const ClusterSurvey& survey, MemberNumber member);
 
 }  // namespace kv

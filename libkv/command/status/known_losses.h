@@ -36,7 +36,7 @@ bool has_loss_grown(const ClusterSurvey& shown, const ClusterSurvey& now,
                     const std::set<PartitionKey>& partitions);
 
 /// Returns the number that changes with each start of the member's kv-node. 0 if it does not
-/// answer, or runs a version before 0.4.0.
+/// answer.
 uint64_t life_of(const ClusterSurvey& survey, MemberNumber member);
 
 PartitionKey partition_of(const Copy& copy);

@@ -242,10 +242,8 @@ void read_fields(const FieldReader& in, SeenMember* seen) {
   in["state"].read(&seen->state);
   in["daemons"].read(&seen->daemons);
   in["settings_differ"].read(&seen->settings_differ);
-}
-
-void read_fields(const FieldReader& in, ViewReport::SeenKeyspace* keyspace) {
-  in["group_by"].read(&keyspace->group_by);
+  in["too_old"].read(&seen->too_old);
+  in["release"].read(&seen->release);
 }
 
 }  // namespace
@@ -270,7 +268,6 @@ void decode_fields(const Report& report, ViewReport* fields, FieldLog* log) {
   in["cluster_time"].read(&fields->cluster_time);
   in["time_is_disputed"].read(&fields->time_is_disputed);
   in["members"].read(&fields->members);
-  in["keyspaces"].read(&fields->keyspaces);
 }
 
 }  // namespace kv

@@ -159,20 +159,18 @@ struct SeenMember {
   std::string liveness, state;
   NamedValues<bool> daemons;  ///< Each one's name, and whether it runs.
   bool settings_differ = false;
+  bool too_old = false;
+  std::string release;
 
   bool is_alive() const { return liveness == "alive"; }
 };
 
 /// The reply to `cluster`.
 struct ViewReport {
-  struct SeenKeyspace {
-    std::optional<std::string> group_by;
-  };
   std::string cluster;
   ReportedNumber capabilities, wall_time, cluster_time;
   bool time_is_disputed = false;
   std::vector<SeenMember> members;
-  std::vector<SeenKeyspace> keyspaces;
 };
 
 /// Maps the path of each field that the decoder knows, such as `node.hints`, to whether any report

@@ -420,9 +420,7 @@ constexpr Metric kRedisMetrics[] = {
     {"kv_redis_limit_refusals_total", kCounter, "replies",
      "Refusals for a limit that Redis does not have. The gateway's log names the cure.", "limit"},
     {"kv_redis_not_atomic_total", kCounter, "commands",
-     "MULTI and MSET on several keys that were atomic only for each key: too_large or "
-     "no_transactions.",
-     "reason"},
+     "MULTI and MSET on several keys that were atomic only for each key: too_large.", "reason"},
     {"kv_redis_gets_total", kCounter, "requests", "Gets sent to the cluster."},
     {"kv_redis_puts_total", kCounter, "requests",
      "Puts sent to the cluster. One may carry many commands on one key."},
@@ -474,7 +472,7 @@ the dashboard.
 
 A counter begins at 0 when its daemon starts. A boolean is 1 for yes and 0 for no. The upper edges
 of a histogram's buckets are powers of two in nanoseconds. Released names never change, so the older
-counters do not end in `_total`. A member of an older version lacks the newer metrics.
+counters do not end in `_total`. A member of the previous release lacks the newer metrics.
 
 The kv-nodes count the sizes of keyspaces in the background, and only for ten minutes after somebody
 has asked. Each reads about 2 MiB a second for that, so a size can be some seconds old, and minutes

@@ -117,7 +117,7 @@ bool cannot_drop_lost_blocks(const ClusterSurvey& survey, const KnownLosses& los
 }
 
 /// Returns true if all hints and owed repairs may be the result of a short pause: they are recent,
-/// and no kv-node has just started. Older kv-nodes report neither time.
+/// and no kv-node has just started.
 bool is_backlog_routine(const ClusterSurvey& survey) {
   static constexpr uint64_t kRoutineSeconds = 15;
   return std::ranges::all_of(survey.members, [](const MemberSurvey& member) {

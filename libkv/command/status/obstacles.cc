@@ -150,9 +150,8 @@ class ObstacleSearch {
   void find_old_versions() {
     for (const MemberSurvey& member : survey_.members) {
       if (is_dead(member.member) || !is_too_old(survey_, member)) continue;
-      found_.push_back({"member " + std::to_string(member.member) +
-                            " runs a version before 0.3.0, which cannot read a cluster map with "
-                            "key groups: upgrade it, and restart its daemons",
+      found_.push_back({"member " + std::to_string(member.member) + " runs " + too_old_text() +
+                            ", so the others ignore it: upgrade it, and restart its daemons",
                         daemon_command("restart", row_of(member.member), {}), true, true});
     }
   }

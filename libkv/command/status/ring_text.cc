@@ -113,9 +113,7 @@ std::string partitions_text(const Report& ring, const Report& placement, size_t 
 std::string keyspaces_of(const Report& ring, const Report& placement) {
   std::string names;
   for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
-    // The first release tells no placement, and has one for each N.
-    const char* by = keyspace.find("placement") != nullptr ? "placement" : "n";
-    if (number_at(keyspace, {by}) == number_at(placement, {by}))
+    if (number_at(keyspace, {"placement"}) == number_at(placement, {"placement"}))
       names += " " + text_at(keyspace, {"name"});
   }
   return names;

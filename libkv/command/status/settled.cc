@@ -321,18 +321,4 @@ std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberN
   return missing;
 }
 
-Status check_reports_pending_work(const ClusterSurvey& survey) {
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status || is_declared_dead(survey, member.member)) continue;
-    for (const auto& [daemon, work] : pending_work_of(member)) {
-      if (!work)
-        return fail(ErrorKind::invalid,
-                    member_text(member.member) + "'s " + daemon +
-                        " runs an older version, which does not report its background work: "
-                        "upgrade it, or use --settled");
-    }
-  }
-  return {};
-}
-
 }  // namespace kv

@@ -29,7 +29,5 @@ std::vector<std::string> missing_for_idle(const ClusterSurvey& survey);
 /// members may be down.
 std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberNumber member,
                                             bool is_to_settle, bool is_to_idle);
-/// Errors: invalid (a member runs a version that does not report its background work).
-Status check_reports_pending_work(const ClusterSurvey& survey);
 
 }  // namespace kv

@@ -42,8 +42,8 @@ ReportedNumber mean_sync_us(const NodeReport& before, const NodeReport& after) {
   return *total / *syncs;
 }
 
-/// `kind` is get or put. If no such request was measured in the interval, or an older coordinator
-/// has no histogram, the percentiles are those of the coordinator's latest requests.
+/// `kind` is get or put. If no such request was measured in the interval,
+/// the percentiles are those of the coordinator's latest requests.
 void add_percentiles(const std::string& kind, const RequestReport& before,
                      const RequestReport& after, Report* row) {
   BucketCounts recent;
@@ -180,7 +180,7 @@ ExitCode run_top(const TopOptions& options, const ClientFlags& flags, const Mess
     }
     if (!traffic.unreported.empty())
       messages.say("the traffic of member " + listed(traffic.unreported) +
-                   " is missing: it does not answer, or is older than version 0.5.0");
+                   " is missing: it does not answer");
     if (looks > 0 && looks == options.count) {
       const Status finished = output.finish();
       return finished ? ExitCode::done : tell_failure(messages, finished.error());

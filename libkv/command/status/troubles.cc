@@ -75,13 +75,11 @@ void look_for_map(const MemberSurvey& member, std::vector<std::string>* found) {
                    "endpoints of other members' kv-gossip");
 }
 
-/// True if three members that are not dead take part in the cluster's time, and none runs an older
-/// version, which uses its own clock.
+/// True if three members that are not dead take part in the cluster's time.
 bool is_outvoted(const ClusterSurvey& survey) {
   size_t clocks = 0;
   for (const MemberSurvey& member : survey.members) {
     if (!member.gossip().answered || is_declared_dead(survey, member.member)) continue;
-    if (!member.gossip().start_judged.has_value()) return false;
     ++clocks;
   }
   return clocks >= 3;
@@ -94,7 +92,7 @@ void look_at_purges(const ClusterSurvey& survey, const MemberSurvey& member,
     // The list is of the last attempt, and the member may have returned since.
     if (!surveyed(survey, number).node().start_judged.value_or(false))
       found->push_back("deleted and expired keys are not purged: member " + std::to_string(number) +
-                       " is away, or runs an older version");
+                       " is away");
   }
 }
 

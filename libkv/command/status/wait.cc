@@ -26,10 +26,9 @@ bool everybody_answered(const Result<ClusterSurvey>& found, bool with_roots) {
          });
 }
 
-/// Returns an error that waiting cannot remove: no endpoint can ever be connected to, or a member
-/// cannot report what the goal is about.
-Status check_can_reach(const Result<ClusterSurvey>& found, WaitGoal goal) {
-  if (found) return goal == WaitGoal::idle ? check_reports_pending_work(*found) : Status();
+/// Returns an error that waiting cannot remove: no endpoint can ever be connected to.
+Status check_can_reach(const Result<ClusterSurvey>& found) {
+  if (found) return {};
   const ErrorKind kind = found.error().kind;
   if (kind == ErrorKind::invalid || kind == ErrorKind::denied) return fail(found.error());
   return {};
@@ -115,7 +114,7 @@ Waited wait_for_cluster(const MakeSurvey& make_survey, Clock& clock, const WaitO
     const Duration before = clock.now() - begin;
     const auto found = make_survey(how);
     waited.took = clock.now() - begin;
-    if (const Status reachable = check_can_reach(found, options.goal); !reachable) {
+    if (const Status reachable = check_can_reach(found); !reachable) {
       waited.missing = {reachable.error().what};
       waited.hopeless = reachable.error();
       return waited;

@@ -101,10 +101,8 @@ bool is_new_lock(const RegisterRequest& request) {
 
 /// Returns true if other keys' locks may wait for this step, even if its own key has no intent.
 bool decides_other_locks(const RegisterRequest& request) {
-  if (request.verb() == ChangeVerb::drop) {
-    const std::string& primary = request.change->intent->primary;  // It is empty before 0.6.0.
-    return primary.empty() || request.key.view() == primary;
-  }
+  if (request.verb() == ChangeVerb::drop)
+    return request.key.view() == request.change->intent->primary;
   return request.is_step() && request.verb() != ChangeVerb::read &&
          request.verb() != ChangeVerb::lock;
 }

@@ -24,7 +24,8 @@ constexpr Duration kStepMargin = 5ms;
 
 /// Many keys are locked in several waves, which takes longer.
 Duration patience_for_keys(size_t keys) {
-  const size_t further = keys - std::min(keys, limits::small_transaction_keys_max);
+  constexpr size_t kKeysWithinPatience = 128;
+  const size_t further = keys - std::min(keys, kKeysWithinPatience);
   return Duration(2ms) * static_cast<Duration::rep>(further);
 }
 

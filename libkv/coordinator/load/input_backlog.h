@@ -1,6 +1,6 @@
 // Decides when a coordinator should read its input, and start none of the requests that wait.
 //
-// Clients before 0.5.0 have no window, and nothing shows how long their requests have waited in the
+// Some clients have no window, and nothing shows how long their requests have waited in the
 // transport. If a backlog stands there, the coordinator serves tries that their clients have given
 // up, and the retries keep the backlog full. So when every turn of the loop has brought many frames
 // from such clients for a while, the coordinator *catches up*: it moves the backlog into the

@@ -36,8 +36,8 @@ bool is_write_request(const Request& request) {
   return std::is_same_v<Request, msg::ClientPut>;
 }
 
-/// Returns true if the request shows that its client has a window and a retry budget. Clients
-/// before 0.5.0 report no wait, and name a deadline only in puts and transactions.
+/// Returns true if the request shows that its client has a window and a retry budget. Other
+/// clients report no wait, and name a deadline only in puts and transactions.
 template <typename Request>
 bool shows_window(const Request& request) {
   constexpr bool kIsRead =

@@ -5,7 +5,7 @@
 // with *busy*, before it has done anything. If the waiting requests outgrow their memory, those of
 // the sender with the most bytes are dropped.
 //
-// Clients before 0.5.0 have no window, and retry each refusal at once at the next coordinator. That
+// Clients without a window may retry each refusal at once at the next coordinator. That
 // would multiply an overload. So a refusal is held back for up to a second, and a read that waits
 // gets an interim response (msg::Underway), which delays its retry. A backlog of such a client's
 // frames is moved into the queue (input_backlog.h).

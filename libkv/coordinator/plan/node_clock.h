@@ -20,9 +20,6 @@ class NodeClock {
  public:
   /// Nothing was told yet: nobody can say until when the node may act.
   bool is_known() const { return heard_.has_value(); }
-  /// A node of the first release tells no time; nor does it know FindPut.
-  bool tells_none() const { return is_known() && run_ == 0; }
-  /// `told.run` is 0 where the node, of the first release, tells no time.
   void hear(const msg::NodeTime& told, Instant received) {
     const Duration ahead = told.at - received.time_since_epoch();
     const bool same_run = heard_ && run_ == told.run;
@@ -30,11 +27,9 @@ class NodeClock {
     run_ = told.run;
     heard_ = received;
   }
-  /// The node's clock shows this at `at` or before; below zero: before its process began. None if
-  /// the node tells no time.
+  /// The node's clock shows this at `at` or before; below zero: before its process began.
   /// REQUIRES: is_known().
   msg::NodeTime moment(Instant at, Instant now) const {
-    if (run_ == 0) return {};
     return {run_, at.time_since_epoch() + ahead_ - drift(now)};
   }
   Duration age(Instant now) const { return now - *heard_; }

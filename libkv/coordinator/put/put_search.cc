@@ -31,10 +31,6 @@ void PutSearch::ask_silent(const Step& step) {
   for (Place& place : places_) {
     if (place.word != Word::none) continue;
     const Candidate& candidate = terms_.plan->candidate(place.member);
-    if (candidate.clock.tells_none()) {
-      place.word = Word::cannot_tell;
-      continue;
-    }
     msg::FindPut find;
     find.id = place.ask(step);
     place.is_dead = false;

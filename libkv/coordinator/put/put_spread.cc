@@ -114,7 +114,7 @@ bool PutSpread::on_merged(const msg::Merged& merged, const Step& step) {
     if (!copy->durable) refuse(*copy, merged.answer, merged.epoch, step);
     return true;
   }
-  if (merged.older_remain && merged.names_older) older_.join(merged.older);
+  if (merged.older_remain) older_.join(merged.older);
   became_durable(*copy, merged.provisional, step);
   return true;
 }

@@ -175,13 +175,6 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
     wait_for_large(member, *stream, done.record_bytes, step);
     return settle(step);
   }
-  if (request_.span.is_set() && ignores_span(done)) {
-    fail(Answer::invalid,
-         "member " + std::to_string(member) +
-             " runs a version before 0.3.0, which cannot read by partition: upgrade it",
-         step);
-    return settle(step);
-  }
   const Answer answer = done.answer;
   const Epoch epoch = done.epoch;
   const bool has_lost = !done.refilling.empty();
@@ -211,14 +204,6 @@ void ScanMachine::on_answer(msg::ScanPageDone done, const Moment& at, Coordinato
 bool ScanMachine::is_usable_despite_damage(const msg::ScanPageDone& done) const {
   return done.answer == Answer::corrupt && !done.refilling.empty() &&
          needed_ < plan_.placement->n && !KV_PLANTED(scan_drops_damaged_members);
-}
-
-/// Such a kv-node would read the whole keyspace for each of a client's spans.
-bool ScanMachine::ignores_span(const msg::ScanPageDone& done) const {
-  return std::ranges::any_of(done.records, [this](const msg::KeyRecord& record) {
-    return !plan_.span.contains(
-        partition_of(*plan_.keyspace, record.key.view(), plan_.map->partition_bits));
-  });
 }
 
 // Its page is asked for again, with the time that it takes at each step of its way. The client is
@@ -271,7 +256,7 @@ bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDo
         partition_of(*plan_.keyspace, record.key.view(), plan_.map->partition_bits);
     return !reads_hints() && !speaks_for(plan_, member, partition, hints_count_);
   });
-  // A kv-node of the first release sends values all the same.
+  // The page may have been asked for while this member was the source of values.
   if (wants_outlines(member) && !done.outlined)
     for (msg::KeyRecord& record : stream.page) outline_values(&record.record);
   return true;

@@ -108,7 +108,6 @@ class ScanMachine {
   uint32_t records_per_page(const Stream& stream) const;
   Stream* stream_of(msg::RequestId id, MemberNumber* member);
   bool is_usable_despite_damage(const msg::ScanPageDone& done) const;
-  bool ignores_span(const msg::ScanPageDone& done) const;
   bool take_page(MemberNumber member, Stream& stream, msg::ScanPageDone done);
   void wait_for_large(MemberNumber member, Stream& stream, uint64_t bytes, const Step& step);
   bool is_sound(const Stream& stream, const std::vector<msg::KeyRecord>& records) const;

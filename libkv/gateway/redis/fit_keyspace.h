@@ -11,7 +11,7 @@ namespace kv::redis {
 
 inline std::string no_redis_keyspace(const std::string& name) {
   return "there is no keyspace " + name + ": create it with kv-keyspace create " + name +
-         " --kind cp --transactions";
+         " --kind cp";
 }
 
 inline Duration ttl_of(const Report& keyspace) {

@@ -26,7 +26,6 @@ struct ClusterFacts {
   /// The cluster's time less this host's. None: it has been disputed since the first answer.
   std::optional<std::chrono::microseconds> clock_offset = 0us;
   std::vector<std::string> guarded = {};  ///< The keyspaces that are protected or read-only.
-  std::vector<std::string> with_transactions = {};
   std::map<std::string, DatabaseFacts, std::less<>> databases = {};
 };
 
@@ -42,11 +41,9 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, const RedisSettings& sett
     const bool is_cache = std::ranges::count(settings.caches, name) > 0;
     facts.objections[name] = unfit_for_redis(keyspace, is_cache);
     if (std::ranges::count(settings.databases, name) > 0)
-      facts.databases[name] = {flag_at(keyspace, {"large_transactions"}),
-                               is_cache ? ttl_of(keyspace) : Duration()};
+      facts.databases[name] = {is_cache ? ttl_of(keyspace) : Duration()};
     if (flag_at(keyspace, {"protected"}) || flag_at(keyspace, {"read_only"}))
       facts.guarded.push_back(name);
-    if (flag_at(keyspace, {"transactions"})) facts.with_transactions.push_back(name);
   }
   const bool is_disputed = number_at(told->report, {"cluster_time"}, 1) == 0;
   if (!is_disputed) {
@@ -137,9 +134,6 @@ Status check_databases(const ClusterFacts& facts, const RedisSettings& settings,
     // This is allowed, so that a database can become a cache without an outage.
     if (facts.databases.at(keyspace).cache_ttl == Duration())
       log.warning("cache_without_ttl", {{"cure", "kv-keyspace alter " + keyspace + " --ttl 7d"}});
-    if (std::ranges::count(facts.with_transactions, keyspace) == 0)
-      log.warning("cache_without_transactions",
-                  {{"cure", "kv-keyspace alter " + keyspace + " --transactions"}});
   }
   return {};
 }
@@ -178,9 +172,6 @@ Status serve_redis(GatewayProcess& process) {
   };
   shared.has_guard = [&](const std::string& keyspace) {
     return std::ranges::count(facts->guarded, keyspace) > 0;
-  };
-  shared.has_transactions = [&](const std::string& keyspace) {
-    return std::ranges::count(facts->with_transactions, keyspace) > 0;
   };
   shared.queues.facts_of = [&](std::string_view keyspace) {
     const auto found = facts->databases.find(keyspace);

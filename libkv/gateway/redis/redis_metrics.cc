@@ -21,8 +21,6 @@ HttpResponse metrics_response(const SharedState& shared, const Credentials& cred
              counters.limit_refusals[i]);
   page.add("kv_redis_not_atomic_total", metric_label("reason", "too_large"),
            counters.not_atomic_too_large);
-  page.add("kv_redis_not_atomic_total", metric_label("reason", "no_transactions"),
-           counters.not_atomic_without_transactions);
   page.add("kv_redis_gets_total", "", requests.gets);
   page.add("kv_redis_puts_total", "", requests.puts);
   page.add("kv_redis_snapshots_total", "", requests.snapshots);

@@ -26,12 +26,11 @@ struct RedisCounters {
   uint64_t dropped = 0;  ///< Connections that were closed for a protocol error or at a limit.
   uint64_t commands = 0, errors = 0;
   uint64_t unavailable = 0, unknown = 0;  ///< Of the errors.
-  uint64_t lacking_transactions = 0;      ///< Errors that name the flag for transactions.
   uint64_t misconfigured = 0;             ///< Errors with the code MISCONF.
   std::string last_misconfigured;
   std::array<uint64_t, kLimits.size()> limit_refusals{};  ///< By Limit.
   /// MULTI and MSET on several keys that have run for each key on its own.
-  uint64_t not_atomic_too_large = 0, not_atomic_without_transactions = 0;
+  uint64_t not_atomic_too_large = 0;
 };
 
 struct SharedState {
@@ -47,7 +46,7 @@ struct SharedState {
   /// Starts the requests that are due. Call it after each round of input and replies.
   void advance() {
     for (const std::string& cache : settings.caches)
-      if (has_transactions(cache)) queues.flushes().finish_abandoned(cache);
+      if (!check_keyspace(cache)) queues.flushes().finish_abandoned(cache);
     queues.advance();
   }
 
@@ -57,9 +56,6 @@ struct SharedState {
   std::function<std::optional<Reply>(const std::string& keyspace)> check_keyspace;
   /// Returns true if the keyspace is protected or read-only.
   std::function<bool(const std::string& keyspace)> has_guard = [](const auto&) { return false; };
-  std::function<bool(const std::string& keyspace)> has_transactions = [](const auto&) {
-    return false;
-  };
   /// Of the replies that wait for other keys of their command or transaction.
   const std::shared_ptr<size_t> unfinished_reply_bytes = std::make_shared<size_t>();
   /// This and the queues have half of redis.memory. The rest is left for the connections' buffers.

@@ -66,6 +66,8 @@ void FailureDetector::on_heartbeats(const msg::Heartbeats& heartbeats, Instant n
       hear_of_self(row, heartbeats.from, now, actions);
     else
       table_.hear(row, heartbeats.from, now);
+    // The sender's own row comes first. If it is too old, nothing else that it says counts.
+    if (is_too_old(release_of(heartbeats.from))) return;
   }
 }
 
@@ -161,7 +163,8 @@ void FailureDetector::tell(MemberNumber to, GossipActions& actions) {
   message.from = settings_.self;
   message.epoch = epoch_;
   message.rows.reserve(std::min(settings_.rows_per_message_max, table_.rows().size() + 1));
-  message.rows.push_back({settings_.self, start_number_, counter_, daemons_up_, {}, capabilities_});
+  message.rows.push_back(
+      {settings_.self, start_number_, counter_, daemons_up_, {}, capabilities_of(release_)});
   ++messages_;
   add_urgent_rows(message);
   add_rows_in_turn(message);
@@ -190,16 +193,21 @@ void FailureDetector::add_rows_in_turn(msg::Heartbeats& message) {
   }
 }
 
+Release FailureDetector::release_of(MemberNumber member) const {
+  const MemberRow* row = table_.find(member);
+  return row != nullptr ? row->release() : 0;
+}
+
 std::map<MemberNumber, MemberLiveness> FailureDetector::liveness() const {
   std::map<MemberNumber, MemberLiveness> all;
   for (const MemberRow& row : table_.rows()) {
     // A member that falls silent while it starts must not stay marked as unheard.
     const unsigned told =
         row.liveness == Liveness::alive ? row.daemons_up : row.daemons_up & ~kIsUnheard;
-    all[row.member] = {row.liveness,
-                       static_cast<uint8_t>(told | (row.is_unheard ? kIsUnheard : 0))};
+    all[row.member] = {row.liveness, static_cast<uint8_t>(told | (row.is_unheard ? kIsUnheard : 0)),
+                       row.release()};
   }
-  if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_};
+  if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_, release_};
   return all;
 }
 

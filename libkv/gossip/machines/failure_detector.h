@@ -21,6 +21,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "libkv/base/random.h"
 #include "libkv/base/time.h"
@@ -48,12 +49,16 @@ class FailureDetector {
   void on_heartbeats(const msg::Heartbeats& heartbeats, Instant now, GossipActions& actions);
   /// The daemons of this member that run, as bits by DaemonKind. A change is told at once.
   void on_daemons_up(uint8_t daemons_up, Instant now, GossipActions& actions);
-  /// Sets the bits that this member announces.
-  void announce(Capabilities capabilities) { capabilities_ = capabilities; }
+  /// Sets the release that this member announces.
+  void announce(Release release) {
+    own_changes_ += std::exchange(release_, release) != release ? 1 : 0;
+  }
 
   void on_tick(Instant now, GossipActions& actions);
   Instant next_wake() const { return next_tick_; }
 
+  /// Returns 0 if the member was never heard.
+  Release release_of(MemberNumber member) const;
   /// Every member of the map, this one included.
   std::map<MemberNumber, MemberLiveness> liveness() const;
   /// Rises when liveness() changes; its upper half is the start number, so that it also rises
@@ -87,7 +92,7 @@ class FailureDetector {
   uint64_t counter_ = 0;
   uint8_t daemons_up_;
   Instant node_awaited_until_;  ///< Until then, the own kv-node may just not have reported yet.
-  Capabilities capabilities_ = kOwnCapabilities;
+  Release release_ = kOwnRelease;
   uint64_t own_changes_ = 0;
 
   Instant next_tick_;

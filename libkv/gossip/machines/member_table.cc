@@ -95,9 +95,9 @@ void MemberTable::rise(MemberRow& row, const msg::HeartbeatRow& heard, bool dire
   if (row.start != heard.start || row.daemons_up != heard.daemons_up || !row.suspicions.empty()) {
     make_urgent(row);
   }
-  if (row.daemons_up != heard.daemons_up) ++changes_;
+  if (row.daemons_up != heard.daemons_up || row.capabilities != heard.capabilities) ++changes_;
   row.risen = row.risen || direct || row.was_heard();
-  if (row.start != heard.start || heard.capabilities != 0) row.capabilities = heard.capabilities;
+  row.capabilities = heard.capabilities;
   row.start = heard.start;
   row.counter = heard.counter;
   row.daemons_up = heard.daemons_up;
@@ -190,6 +190,7 @@ void MemberTable::judge(MemberRow& row, Instant now) {
 }
 
 Liveness MemberTable::verdict(MemberRow& row, Instant now) {
+  if (is_too_old(row.release())) return Liveness::down;
   if (row.suspicions.empty()) return row.risen ? Liveness::alive : Liveness::suspect;
   // Whoever is down stays so until it is heard, whatever becomes of its suspecters.
   if (row.liveness == Liveness::down) return Liveness::down;

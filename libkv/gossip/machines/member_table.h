@@ -14,6 +14,8 @@
 // nobody suspects span more than one; a suspecter counts while it is alive itself. Where only two
 // members are left, one is enough. The while is what a refutation may take to come round.
 //
+// A member that announces a release which is too old is down, whatever its heartbeat does.
+//
 // Pure. Not thread-safe.
 #pragma once
 
@@ -34,7 +36,7 @@ struct MemberRow {
   uint64_t start = 0;
   uint64_t counter = 0;
   uint8_t daemons_up = 0;
-  Capabilities capabilities = 0;  ///< As this start of the member has announced them.
+  Capabilities capabilities = 0;  ///< As the member has last announced them.
   /// Its heartbeat was seen to rise, or came from itself: a number told once by another proves
   /// nothing, it may be long dead.
   bool risen = false;
@@ -48,6 +50,7 @@ struct MemberRow {
   std::vector<msg::Suspicion> suspicions;  ///< None void; bounded.
 
   bool was_heard() const { return start != 0 || counter != 0; }
+  Release release() const { return was_heard() ? release_of(capabilities) : 0; }
   bool is_suspected_by(MemberNumber suspecter) const;
   msg::HeartbeatRow to_message() const {
     return {member, start, counter, daemons_up, suspicions, capabilities};

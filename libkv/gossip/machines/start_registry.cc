@@ -72,13 +72,12 @@ bool is_same_run(const msg::StartVote& vote, const StartRow& row) {
   return vote.run != 0 && vote.run == row.run;
 }
 
-// A start of an older version is recorded even if it is behind. Its directory then stays behind
+// Releases before 0.3.0 recorded a start even if it was behind. Its directory then stays behind
 // until a process has lived to hear that.
 bool is_behind(const msg::StartVote& vote, const StartRow& row) {
   if (is_same_run(vote, row)) return row.behind;
   if (row.behind && vote.judged_start < row.start_number) return true;
-  if (vote.names.empty() || KV_PLANTED(judge_by_start_numbers))
-    return vote.start_number <= row.start_number;
+  if (KV_PLANTED(judge_by_start_numbers)) return vote.start_number <= row.start_number;
   if (row.run != 0 && contains(vote.names, row.run)) return false;
   if (row.start_number > vote.base) return true;
   // Older versions counted the starts of each directory from 1, so their numbers prove little.
@@ -94,7 +93,8 @@ void StartRegistry::on_vote(const msg::StartVote& vote, AskerId asker, GossipAct
   // before those who know have spoken.
   if (stopped_ || !is_voter(held_, settings_.self, settings_.store_id)) return;
   msg::StartVoted voted{vote.id, settings_.self, false, false, false};
-  if (held_->member(vote.member) != nullptr) judge(vote, daemon, voted, actions);
+  if (held_->member(vote.member) != nullptr && !vote.names.empty())
+    judge(vote, daemon, voted, actions);
   actions.push_back(ReplyTo{asker, voted});
 }
 
@@ -106,14 +106,14 @@ void StartRegistry::judge(const msg::StartVote& vote, DaemonKind daemon, msg::St
   voted.behind = row != nullptr && is_behind(vote, *row);
   voted.knew = row != nullptr && (!is_same_run(vote, *row) || row->knew);
   if (voted.behind) voted.latest = row->start_number;
-  if (voted.behind && !vote.names.empty()) return;
+  if (voted.behind) return;
   voted.yes = is_taken(vote, row);
   const bool is_recorded = row != nullptr && row->incarnation == vote.incarnation &&
-                           row->start_number == vote.start_number &&
-                           row->is_named == !vote.names.empty();
+                           row->start_number == vote.start_number && row->is_named;
   if (!voted.yes || is_recorded) return;
-  StartRow next{vote.member,  vote.incarnation, vote.start_number,  {}, vote.run, voted.knew,
-                voted.behind, daemon,           !vote.names.empty()};
+  StartRow next{vote.member, vote.incarnation, vote.start_number,
+                {},          vote.run,         voted.knew,
+                false,       daemon,           true};
   if (row != nullptr) next.retired = row->retired;
   if (row != nullptr && row->incarnation != vote.incarnation) {
     next.retired.push_back(row->incarnation);

@@ -5,7 +5,7 @@
 // start of each daemon. If that is not among those shown, the directory is *behind*, and nothing is
 // recorded. Otherwise the voter records the start and says yes, provided that it holds the same
 // incarnation or that the incarnation was drawn anew. A kv-node that gets no majority for a kept
-// incarnation draws a new one. Older versions show no names, and are judged by their numbers.
+// incarnation draws a new one.
 //
 // A voter that is new, or whose store is, knows of no starts. So the other voters hand their rows
 // to it, and each running daemon shows its start once more, as one that was judged.

@@ -5,7 +5,6 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
@@ -42,46 +41,18 @@ void IntentSearch::begin() {
   for (const Keyspace& keyspace : core_.partitions.map->keyspaces) {
     if (!keyspace.may_have_intents() || KV_PLANTED(txn_forget_intents_at_a_start)) continue;
     for (const PartitionKey& partition : held)
-      if (partition.placement == keyspace.placement)
-        ranges_.push_back(keyspace_range(Space::own, partition, keyspace.id));
+      if (partition.placement == keyspace.placement) unread_.push_back({partition, keyspace.id});
   }
-  walk_next();
 }
 
-void IntentSearch::walk_next() {
-  if (has_walk_ || ranges_.empty() || core_.store.stopping) return;
-  has_walk_ = true;
-  const auto found = std::make_shared<std::vector<std::pair<std::string, size_t>>>();
-  RangeWalk walk;
-  walk.range = ranges_.back();
-  walk.values = Values::once;
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
-    if (has_intent(value)) found->emplace_back(key, value.size());
-    return true;
-  };
-  // The records of a damaged block come back by writes, which note their intents.
-  walk.damaged = [](const Error&, const std::optional<KeyRange>&) {};
-  walk.paused = [this, found](bool ended, const Status& status) {
-    for (const auto& [key, bytes] : std::exchange(*found, {})) {
-      core_.intents.try_emplace(key, core_.began);
-      core_.lock_space.on_locked(key, bytes);
-    }
-    if (!ended) return true;
-    has_walk_ = false;
-    if (!status && status.error().kind != ErrorKind::corrupt)
-      return false;  // on_time() retries it.
-    ranges_.pop_back();
-    walk_next();
-    return false;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+void IntentSearch::on_found(const std::string& engine_key, size_t bytes) {
+  core_.intents.try_emplace(engine_key, core_.began);
+  core_.lock_space.on_locked(engine_key, bytes);
 }
 
 void IntentSearch::on_time(Instant now) {
   if (now < next_look_) return;
   next_look_ = now + 1s;
-  walk_next();
   for (const std::string& key : old_intents(core_)) verify(key);
   core_.lock_space.expire(now, [this](const auto& key) { return core_.intents.contains(key); });
 }

@@ -1,11 +1,12 @@
 // Keeps track of the intents in a kv-node's own data, so that kv-repair can settle those whose
 // coordinator has died and whose keys nobody reads.
 //
-// Writes maintain ReplicaCore::intents. This class adds the intents from before the start, by one
-// walk over the keyspaces that have transactions. It also reads old entries again, because a record
-// can disappear without a write: with its partition, with its keyspace, or through damage.
+// Writes maintain ReplicaCore::intents. This class adds the intents from before the start, which
+// the recount finds as it reads the cp keyspaces (recount.h). It also reads old entries again,
+// because a record can disappear without a write: with its partition, with its keyspace, or through
+// damage.
 //
-// Lives on the loop's thread. The walk runs on Lane::read.
+// Lives on the loop's thread.
 #pragma once
 
 #include <vector>
@@ -19,21 +20,30 @@ class IntentSearch {
  public:
   explicit IntentSearch(ReplicaCore& core) : core_(core) {}
 
-  /// Begins the walk. Call it with the first map after the start.
+  struct Part {
+    PartitionKey partition;
+    KeyspaceId keyspace = 0;
+  };
+
+  /// Lists the parts that must be read. Call it with the first map after the start.
   void begin();
   void on_time(Instant now);
 
-  bool is_walking() const { return !ranges_.empty(); }
+  bool is_walking() const { return !unread_.empty(); }
+  /// REQUIRES: is_walking().
+  const Part& next_part() const { return unread_.back(); }
+  /// Notes a stored record of so many bytes that has an intent.
+  void on_found(const std::string& engine_key, size_t bytes);
+  void on_part_read() { unread_.pop_back(); }
+
   /// Adds the number of intents, and the age of each keyspace's oldest one, to a status report.
   void report(Report* status) const;
 
  private:
-  void walk_next();
   void verify(const std::string& engine_key);
 
   ReplicaCore& core_;
-  std::vector<KeyRange> ranges_;  ///< Still to be walked; the last one first.
-  bool has_walk_ = false;
+  std::vector<Part> unread_;
   Instant next_look_{};
 };
 

@@ -189,7 +189,7 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   if (strips && stored->record.value_bytes() == 0) return Answer::ok;
   if (trims && KV_PLANTED(never_trim)) return Answer::ok;
   if (drops && KV_PLANTED(never_drop)) return Answer::ok;
-  // A leader of 0.4.0 cannot see that another one has closed its round only for cp records.
+  // Another leader may have closed this round only for cp records.
   if (!strips && !is_register && core_.partitions.map->row(partition)->ap_floor &&
       !KV_PLANTED(purge_ap_without_fallbacks))
     return Answer::ok;

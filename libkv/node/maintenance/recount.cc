@@ -24,15 +24,17 @@ struct Recount::Walked {
   RecordTally::Keyspaces keyspaces = {};
   bool has_long_clock = false;
   std::optional<Error> damage = {};
+  std::vector<std::pair<std::string, size_t>> intents = {};  ///< Since the last pause.
 
   /// Runs off the loop.
-  Result<bool> visit(BytesView key, BytesView value, size_t clock_pairs_max) {
+  Status visit(BytesView key, BytesView value, size_t clock_pairs_max) {
     const std::optional<ParsedRecordKey> parsed = parse_record_key(key);
     if (!parsed) return fail(ErrorKind::corrupt, "malformed storage key of a record");
+    if (has_intent(value)) intents.emplace_back(key, value.size());
     KV_ASSIGN(const StoredRecord stored, decode_stored_record(SharedBytes(nullptr, value)));
     keyspaces[parsed->keyspace].add(TalliedRecord(stored.record, key.size() + value.size()));
     has_long_clock |= kv::has_long_clock(stored.record, clock_pairs_max);
-    return true;
+    return {};
   }
 };
 
@@ -47,21 +49,45 @@ std::optional<Recount::Part> Recount::next_limited() const {
     for (const PartitionKey& partition : held_)
       if (partition.placement == keyspace.placement &&
           !core_.partitions.tally.is_counted(partition, keyspace.id))
-        return Part{partition, keyspace.id};
+        return Part{partition, keyspace.id, true};
   }
   return std::nullopt;
 }
 
+/// Returns the whole partition unless some of its keyspaces are counted. Returns nothing if all
+/// are.
+std::optional<Recount::Part> Recount::next_of(const PartitionKey& partition) const {
+  std::optional<Part> uncounted;
+  bool is_any_counted = false;
+  for (const Keyspace& keyspace : core_.partitions.map->keyspaces) {
+    if (keyspace.placement != partition.placement) continue;
+    if (core_.partitions.tally.is_counted(partition, keyspace.id)) {
+      is_any_counted = true;
+    } else {
+      uncounted = Part{partition, keyspace.id};
+    }
+  }
+  return is_any_counted ? uncounted : Part{partition, std::nullopt};
+}
+
 void Recount::on_time() {
-  const auto uncounted = std::ranges::find_if_not(
-      held_, [this](const PartitionKey& each) { return core_.partitions.tally.is_counted(each); });
-  is_pending_ = uncounted != held_.end();
+  RecordTally& tally = core_.partitions.tally;
+  std::optional<Part> next;
+  for (auto partition = held_.begin(); partition != held_.end() && !next; ++partition) {
+    if (tally.is_counted(*partition)) continue;
+    next = next_of(*partition);
+    if (!next) tally.note_counted(*partition);
+  }
+  is_pending_ = next.has_value();
   const Instant now = core_.now();
-  if (!is_pending_ || is_walking_ || core_.store.stopping || now < retries_at_) return;
+  if (is_walking_ || core_.store.stopping || now < retries_at_) return;
+  if (intents_.is_walking())
+    return count({intents_.next_part().partition, intents_.next_part().keyspace, true, true});
+  if (!next) return;
   if (const std::optional<Part> limited = next_limited()) return count(*limited);
   const bool waits = now < rests_until_ || core_.store.leaves.building() > 0 ||
                      now - core_.began < kRecountDelay / core_.settings.timer_speedup;
-  if (!waits || hurries_ || core_.store.disk_is_full) count({*uncounted, std::nullopt});
+  if (!waits || hurries_ || core_.store.disk_is_full) count(*next);
 }
 
 void Recount::count(const Part& part) {
@@ -74,9 +100,17 @@ void Recount::count(const Part& part) {
   walk.values = Values::once;
   walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [walked, pairs_max = core_.settings.clock_pairs_max](
-                   BytesView key, BytesView value) { return walked->visit(key, value, pairs_max); };
+                   BytesView key, BytesView value) -> Result<bool> {
+    // The intents behind a malformed record must still be found.
+    if (const Status read = walked->visit(key, value, pairs_max); !read)
+      walked->damage = read.error();
+    return true;
+  };
+  // The records of a damaged block come back by writes, which note their intents.
   walk.damaged = [walked](const Error& error, const auto&) { walked->damage = error; };
   walk.paused = [this, part, walked](bool ended, const Status& status) {
+    for (const auto& [key, bytes] : std::exchange(walked->intents, {}))
+      if (part.finds_intents) intents_.on_found(key, bytes);
     if (ended) end_walk(part, *walked, status);
     return !core_.store.stopping;
   };
@@ -97,8 +131,9 @@ void Recount::end_walk(const Part& part, const Walked& walked, const Status& sta
   if (walked.has_long_clock)
     core_.partitions.tally.note_long_clock(part.partition, core_.environment.clock.wall());
   core_.partitions.tally.end_count(walked.keyspaces);
+  if (part.finds_intents) intents_.on_part_read();
   const Instant now = core_.now();
-  worked_ += part.keyspace ? Duration() : now - walked.began;
+  worked_ += part.is_urgent ? Duration() : now - walked.began;
   if (worked_ >= kWorkBeforeRest)
     rests_until_ = now + 4 * std::exchange(worked_, {}) / core_.settings.timer_speedup;
   on_time();

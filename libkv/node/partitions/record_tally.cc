@@ -139,6 +139,7 @@ void RecordTally::dropped(const PartitionKey& partition, const KeyspaceFilter& i
 void RecordTally::invalidate(const PartitionKey& partition) {
   cancel_count(partition);
   at(partition).is_invalid = true;
+  at(partition).counted_alone.clear();
 }
 
 void RecordTally::settle(WallTime then) {
@@ -163,6 +164,11 @@ void RecordTally::end_count(const Keyspaces& walked) {
     if (tally.all() != RecordAmount()) held.keyspaces[keyspace] = std::move(tally);
   }
   if (count.keyspace) return held.counted_alone.push_back(*count.keyspace);
+  note_counted(count.partition);
+}
+
+void RecordTally::note_counted(const PartitionKey& partition) {
+  Partition& held = at(partition);
   held.has_old_records = true;
   held.is_invalid = false;
   held.counted_alone.clear();

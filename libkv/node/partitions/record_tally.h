@@ -97,6 +97,8 @@ class RecordTally {
   /// Replaces the counts with those of the walk, plus the writes since it began. Does nothing if
   /// records were dropped meanwhile.
   void end_count(const Keyspaces& walked);
+  /// Notes that each of its keyspaces has been counted on its own.
+  void note_counted(const PartitionKey& partition);
   void cancel_count(const PartitionKey& partition);
   bool is_counted(const PartitionKey& partition) const;
   bool is_counted(const PartitionKey& partition, KeyspaceId keyspace) const;

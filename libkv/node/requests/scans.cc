@@ -157,8 +157,8 @@ std::vector<PartitionId> Scans::merely_unjudged(KeyspaceId id,
   return refilling;
 }
 
-/// A page that lacks damaged partitions lists them as refilling, but its answer is `corrupt`. An
-/// older coordinator therefore discards it, and never takes the missing keys for absent.
+/// A page that lacks damaged partitions lists them as refilling, but its answer is `corrupt`. A
+/// coordinator uses it only if other replicas make up for them.
 void Scans::finish(const Asked& asked, Result<ScanMerge::Page>* page,
                    const std::vector<PartitionId>& refilling,
                    const std::vector<PartitionKey>& damaged) {

@@ -396,7 +396,6 @@ void Writes::tell(const Acknowledgement& acknowledgement, Answer answer) {
   merged.id = acknowledgement.id;
   merged.answer = answer;
   merged.epoch = core_.epoch();
-  merged.names_older = true;
   merged.provisional = acknowledgement.provisional;
   merged.older_remain = acknowledgement.older != nullptr;
   if (merged.older_remain) merged.older = *acknowledgement.older;

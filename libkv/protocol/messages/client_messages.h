@@ -15,7 +15,7 @@ namespace kv::msg {
 /// that has said none is served at the base version. Answered by HelloDone.
 struct Hello {
   RequestId id = 0;
-  uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked, and model/capabilities.h.
+  uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked, and model/release.h.
   std::string software;       ///< `kv-get 0.2.0`
   std::string padding = {};   ///< A kv-node returns it (transport/probation.h).
   KV_FIELDS(a, b, c, d)
@@ -93,7 +93,7 @@ struct ClientPut {
   bool handed_on = false;
   /// The versions over which an earlier try, of which nothing is known, may have made the change.
   std::vector<Version> made_over;
-  WallTime expires_at{};    ///< In place of `ttl`, which older coordinators go by. 1970: not set.
+  WallTime expires_at{};    ///< In place of `ttl`. 1970: not set.
   uint64_t traced = 0;      ///< Not 0: the client is to be told Traced, too.
   bool takes_word = false;  ///< The client knows the message Underway.
   /// The ballots of the rounds that are known to have made the change.
@@ -287,7 +287,7 @@ struct WatchAsk {
 };
 
 struct WatchNews {
-  bool is_watch = false;  ///< An older coordinator answers with a plain page instead.
+  bool is_watch = false;  ///< Always set. Only 0.6.0 reads it.
   std::vector<std::string> keys;
   /// If not empty, why changes may be missing: the client must list the keys again. The cursors are
   /// valid from now on.
@@ -319,10 +319,10 @@ struct PartitionReplicas {
 };
 
 struct IntentNews {
-  bool is_known = false;  ///< A coordinator before 0.5.0 ignores the IntentPoll.
+  bool is_known = false;  ///< It answers an IntentPoll. Only 0.6.0 reads it.
   Members answered;       ///< They have reported all of their keys, unless the reply is full.
   Members reset;          ///< Their earlier changes are lost.
-  Members outdated;       ///< Their version has no such polls.
+  Members outdated;       ///< Always empty.
   std::vector<PartitionReplicas> partitions;  ///< Empty if the poll has named the present ring.
   bool has_more = false;  ///< A member has further keys, so the next poll should follow at once.
   KV_FIELDS(a, b, c, d, e, f)
@@ -390,7 +390,7 @@ struct ScanDone {
   /// The number of partitions that were read without a copy that is known to be whole.
   uint32_t doubtful = 0;
   WatchNews watch = {};
-  /// The cluster's number of partitions. 0 from an older coordinator, which ignores the span.
+  /// The cluster's number of partitions.
   uint32_t partitions = 0;
   PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
   IntentNews intents = {};

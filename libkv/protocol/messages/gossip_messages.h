@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "libkv/model/capabilities.h"
+#include "libkv/model/release.h"
 #include "libkv/protocol/messages/node_messages.h"
 #include "libkv/ring/cluster_map.h"
 #include "libkv/ring/view.h"
@@ -25,7 +25,7 @@ struct HeartbeatRow {
   uint64_t counter = 0;  ///< Raised by itself each interval.
   uint8_t daemons_up = 0;
   std::vector<Suspicion> suspicions;
-  Capabilities capabilities = 0;  ///< 0: unknown, as older versions neither send nor relay them.
+  Capabilities capabilities = 0;  ///< Of its oldest daemon.
   KV_FIELDS(a, b, c, d, e, f)
   static constexpr size_t kLaterFields = 1;
 };
@@ -103,8 +103,7 @@ struct Propose {
   RequestId id = 0;
   Duration time_left{};
   MapPointer map;
-  /// The bits of the program that made the map. It skips the fields of bits that it lacks.
-  Capabilities capabilities = 0;
+  Capabilities capabilities = 0;  ///< Of the program that made the map.
   KV_FIELDS(a, b, c, d)
   static constexpr size_t kLaterFields = 1;
 };
@@ -135,7 +134,9 @@ struct MemberSeen {
   MemberNumber member = 0;
   Liveness liveness = Liveness::down;
   uint8_t daemons_up = 0;
-  KV_FIELDS(a, b, c)
+  Release release = 0;
+  KV_FIELDS(a, b, c, d)
+  static constexpr size_t kLaterFields = 1;
 };
 /// Which clock a member's daemons are to use. On the wire: never change.
 enum class TimeSource : uint8_t {
@@ -158,7 +159,6 @@ struct ViewTold {
   WallTime cluster_time{};
   Duration watch_sent_at{};  ///< Of the last Watch: `cluster_time` was read after that moment.
   KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 4;
 };
 
 /// A kv-node's start, shown to the voters through its own kv-gossip: does it continue the last
@@ -173,9 +173,8 @@ struct StartShown {
   uint64_t judged_start = 0;  ///< The last start of this directory that heard its verdict; 0: none.
   bool was_judged = false;    ///< This run has heard a verdict, by voters that were others.
   uint64_t base = 0;          ///< The directory continues every start up to this number,
-  std::vector<uint64_t> names = {};  ///< and those of these names. Empty from older versions.
+  std::vector<uint64_t> names = {};  ///< and those of these names.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 3;
 };
 struct StartJudged {
   RequestId id = 0;
@@ -186,7 +185,6 @@ struct StartJudged {
   bool behind = false;  ///< A voter holds a later start: this directory was wiped or rolled back.
   uint64_t latest = 0;  ///< The highest start number that a voter holds.
   KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
 };
 /// The same, from a kv-gossip to one voter.
 struct StartVote {
@@ -201,7 +199,6 @@ struct StartVote {
   uint64_t base = 0;
   std::vector<uint64_t> names = {};
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// The same about a start of a kv-gossip. Answered by StartVoted.
@@ -234,7 +231,6 @@ struct StartVoted {
   bool knew = false;    ///< It held an earlier start of this member when it was first asked.
   uint64_t latest = 0;  ///< With `behind`: the number of the start that it holds.
   KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// kv-init to a kv-gossip: who are you? Answered by Introduced.

@@ -2,7 +2,7 @@
 //
 // Every message lists its fields once, in the order of the wire, for the encoder and the decoder
 // alike (wire/field_codec.h). On the wire: never reorder; add at the end only, and count the added
-// ones in kLaterFields: a peer of the first release does not send them, and they keep their
+// ones in kLaterFields for as long as the previous release does not send them. They then keep their
 // defaults.
 // A request names the type of its answer: Told.
 // `id` is the asker's and comes back in the answer. `time_left` travels with the operation; what is
@@ -73,7 +73,7 @@ struct Mint {
   bool must_not_grow = false;
   bool restores = false;  ///< As in ClientPut.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t)
-  static constexpr size_t kLaterFields = 5;
+  static constexpr size_t kLaterFields = 1;
 };
 
 struct MintMade {
@@ -88,7 +88,6 @@ struct MintMade {
   /// The replica refills, or its start is not confirmed. It counts only as a fallback does.
   bool provisional = false;
   KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// The mint's log is synced (ok), or its node has ceased to write (io).
@@ -116,7 +115,6 @@ struct Merge {
   /// The record is a plain delete: Merged::older is to name every value that remains.
   bool deletes = false;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 2;
 };
 
 struct Merged {
@@ -126,14 +124,13 @@ struct Merged {
   /// Beside the incoming record's siblings an older one stands here that it does not cover (older
   /// by timestamp, then dot). For Merge::deletes, see siblings_to_delete().
   bool older_remain = false;
-  CausalContext older;  ///< Then: the dots of those.
-  Hash128 digest;       ///< Of the record as it is now.
-  /// A node of the first release does not set it: its `older` may cover newer siblings, too.
-  bool names_older = false;
+  CausalContext older;       ///< Then: the dots of those.
+  Hash128 digest;            ///< Of the record as it is now.
+  bool names_older = true;   ///< Only 0.6.0 reads it.
   bool provisional = false;  ///< As in MintMade.
   bool stops = false;        ///< As in MintMade.
   KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 3;
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// Before a put is made again: does this member know it? From now on the member refuses its
@@ -152,7 +149,6 @@ struct FindPut {
   /// If not 0, this try has outlasted the time that its client gave it, and may mint for so long.
   Duration extended_left{};
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// On the wire: never change.
@@ -172,7 +168,6 @@ struct PutFound {
   Duration extended_left{};         ///< What remains of the `extended_left` of other tries.
   bool may_have_forgotten = false;  ///< Its memory does not reach back to the put's first try.
   KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 2;
 };
 
 /// Read a record; a fallback answers with the hint it holds. Answered by ReadDone.
@@ -187,7 +182,6 @@ struct Read {
   bool durable = false;           ///< Answer only once what is answered is durable.
   uint64_t record_bytes_max = 0;  ///< A larger record is left out; 0: none is.
   KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 1;
 };
 
 struct ReadDone {
@@ -205,7 +199,6 @@ struct ReadDone {
   /// It was a durable read of a linearizable key, at a copy that takes part in rounds.
   bool is_of_register = false;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// Records of a keyspace in key order, of all partitions (and hints) that the node holds.
@@ -221,10 +214,10 @@ struct ScanPage {
   uint32_t records_max = 0;
   uint64_t record_bytes_max = 0;  ///< The page ends before a larger one; 0: it does not.
   bool outlined = false;          ///< Outlines replace the values (model/value_outline.h).
-  PartitionSpan span = {};        ///< If set, only these are read. An older kv-node reads all.
+  PartitionSpan span = {};        ///< If set, only these are read.
   bool hints_only = false;        ///< The member's own records are not needed.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
-  static constexpr size_t kLaterFields = 4;
+  static constexpr size_t kLaterFields = 1;
 };
 
 struct KeyRecord {
@@ -251,7 +244,6 @@ struct ScanPageDone {
   bool outlined = false;
   std::vector<PartitionId> unjudged;  ///< Those of `refilling` that are as ReadDone::unjudged says.
   KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// A step of a round for a linearizable key (coordinator/cp/register_machine.h). On the wire:
@@ -285,7 +277,6 @@ struct RegisterStep {
   bool locks = false;
   uint64_t locked_value_bytes = 0;  ///< For prepare: the size of that transaction's new value.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 5;
 };
 
 struct RegisterTold {
@@ -299,7 +290,6 @@ struct RegisterTold {
       ancestors;             ///< Of `record`, its own ballot first, if they were asked for.
   bool is_at_limit = false;  ///< The kv-node has used up its share of the keyspace's bytes_max.
   KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 2;
 };
 
 /// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.
@@ -320,7 +310,6 @@ struct PollChanges {
   /// positions of its own, and does not wait.
   bool of_intents = false;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 1;
 };
 
 struct ChangesPolled {
@@ -331,11 +320,10 @@ struct ChangesPolled {
   bool lost = false;        ///< The changes since the given position are unknown.
   bool overflowed = false;  ///< They are lost because there were too many.
   std::vector<std::string> keys;
-  bool of_intents = false;     ///< A kv-node before 0.5.0 ignores that field of the poll.
+  bool of_intents = false;     ///< Only 0.6.0 reads it.
   bool knows_intents = false;  ///< It has found all intents from before its start.
   Epoch epoch = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// Keep a repair owed to `members` for these partitions. Answered by Done, when durable.

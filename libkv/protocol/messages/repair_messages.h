@@ -39,7 +39,6 @@ struct HintsListed {
   uint64_t version = 0;  ///< Another one when a hint was added or has grown since.
   uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
   KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// `owner` has durably acknowledged the hint as it was at `digest`: strike it, unless it has grown.
@@ -80,7 +79,6 @@ struct TreeRootsTold {
   std::vector<TreeRoot> roots;  ///< Of those asked for that the node holds.
   bool in_doubt = false;  ///< The node's start has no verdict: being equal to it proves nothing.
   KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// The leaves of one partition's tree, some of them, or the nodes of a level above them. Answered
@@ -95,7 +93,6 @@ struct TreeLeaves {
   uint64_t salt = 0;             ///< With a level, and not 0: short hashes do (short_nodes.h).
   std::vector<uint32_t> leaves;  ///< With level 0 and a salt: short hashes of these do.
   KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 4;
 };
 struct TreeLeavesTold {
   RequestId id = 0;
@@ -108,9 +105,8 @@ struct TreeLeavesTold {
   bool streams = false;        ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
   uint64_t keys = 0;           ///< Of the whole copy.
   bool in_doubt = false;       ///< As in TreeRootsTold.
-  bool copies_tables = false;  ///< It knows CopyRead and CopyWrite.
+  bool copies_tables = false;  ///< Only 0.6.0 reads it.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 7;
 };
 
 /// Keys and digests of some leaves, in key order from `after` (exclusive). Those that the asker
@@ -132,7 +128,6 @@ struct LeafKeys {
   bool salvage = false;         ///< Skip damaged blocks, and report them in LeafKeysTold::gaps.
   uint64_t walk_bytes_max = 0;  ///< The page may end once so much has been read. 0: no bound.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 7;
 };
 struct KeyName {
   KeyspaceId keyspace = 0;
@@ -178,7 +173,6 @@ struct LeafKeysTold {
   KeyName end;
   std::vector<uint32_t> to_agree_bytes;  ///< The size of each record of `to_agree`.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
-  static constexpr size_t kLaterFields = 10;
 };
 
 /// Whole records by key. Answered by Fetched, in the order asked for (absent ones empty).
@@ -195,7 +189,6 @@ struct FetchedRecord {
   Round round = 0;
   bool silent = false;  ///< The copy has lost something: what it holds is no slot's word.
   KV_FIELDS(a, b, c, d)
-  static constexpr size_t kLaterFields = 1;
 };
 struct Fetched {
   RequestId id = 0;
@@ -204,7 +197,6 @@ struct Fetched {
   std::vector<FetchedRecord> records;
   uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
   KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// A partition's records in key order. Linearizable ones are left out, and so are those that the
@@ -321,7 +313,6 @@ struct OwedTold {
   std::vector<PartitionKey> outdated;  ///< These copies have missed a purge: see DropCopy.
   std::vector<PartitionKey> damaged;   ///< These copies have blocks that cannot be read: see Mend.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 5;
 };
 
 /// The partition was made equal with these members since the marks: strike those debts that have
@@ -337,7 +328,6 @@ struct OwedPaid {
   /// These are level, too, but go on refilling, as a cp or strict keyspace has lost a write quorum.
   std::vector<PartitionKey> caught_up;
   KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 2;
 };
 
 /// What do moves of partitions wait for at this node? Answered by MoveStatusTold.
@@ -357,7 +347,6 @@ struct MoveStatusTold {
   /// that are, and take part in rounds again once their row has changed.
   std::vector<PartitionKey> silent, returning;
   KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 2;
 };
 
 /// Asks for the dead records there are, and what holds their purge up. Answered by PurgeStatusTold.
@@ -374,7 +363,6 @@ struct DeadRecords {
   std::vector<KeyspaceId> keyspaces = {};  ///< Those that are worth a purge of their own. Sorted.
   std::vector<KeyspaceId> expired = {};  ///< Those in which expired values alone are worth a walk.
   KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 3;
 };
 struct PurgeStatusTold {
   RequestId id = 0;
@@ -382,8 +370,7 @@ struct PurgeStatusTold {
   Epoch epoch = 0;                   ///< Of the map that the node holds durably.
   std::vector<DeadRecords> dead;     ///< Where a purge is worth it.
   std::vector<PartitionKey> behind;  ///< It has hints there, or its copy has not kept up.
-  /// A purge has begun there, by the node's map. A kv-gossip of the first release leaves the rounds
-  /// out of the maps that it passes on.
+  /// A purge has begun there, by the node's map.
   std::vector<PartitionKey> begun;
   std::vector<KeyName> old_intents = {};  ///< Keys that a get should settle.
   /// The kv-node knows the later fields of DeadKeys, strip_digest() and PartitionRow::ap_floor.
@@ -391,7 +378,6 @@ struct PurgeStatusTold {
   std::vector<PartitionKey> lagging = {};  ///< Those of `behind` whose replica has not kept up.
   bool is_urgent = false;  ///< Space is short, or much of it is dead: purges must not rest.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
-  static constexpr size_t kLaterFields = 4;
 };
 
 /// The keys of a partition whose records are dead, and their digests; with trim_digest() those that
@@ -408,7 +394,6 @@ struct DeadKeys {
   /// Of these, only expired values are listed: in ap keyspaces with strip_digest(). Sorted.
   std::vector<KeyspaceId> expired_only = {};
   KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 4;
 };
 
 /// Drops, trims or strips these records where they are still the same. `epoch`: of the map that

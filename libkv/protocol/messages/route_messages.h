@@ -1,5 +1,4 @@
-// The messages by which a client learns the ring (client/router.h). A coordinator before 0.5.0 does
-// not respond to them.
+// The messages by which a client learns the ring (client/router.h).
 #pragma once
 
 #include <string>
@@ -76,7 +75,7 @@ struct Routes {
   Duration now{};      ///< A reading of that clock.
   bool has_ring = false;
   RouteRing ring;
-  /// One more than the requests of all clients since the coordinator's start. Zero before 0.6.0.
+  /// One more than the requests of all clients since the coordinator's start.
   uint64_t requests = 0;
   bool is_saturated = false;  ///< It is short of processor time.
   MemberNumber suspect = 0;   ///< The only nearby member whose link seems to be bad, or 0.

@@ -47,15 +47,4 @@ Status check_transaction(const msg::ClientTxn& txn, size_t value_bytes_max) {
   return {};
 }
 
-Status check_small_transaction(const msg::ClientTxn& txn) {
-  if (txn.keys.size() > limits::small_transaction_keys_max)
-    return fail(ErrorKind::invalid, "a transaction of " + std::to_string(txn.keys.size()) +
-                                        " keys is over the limit of " +
-                                        std::to_string(limits::small_transaction_keys_max));
-  if (uses_hold(txn) ||
-      std::ranges::count(txn.keys, msg::TxnAction::probe, &msg::TxnKey::action) > 0)
-    return fail(ErrorKind::invalid, "holds and probes are not allowed");
-  return {};
-}
-
 }  // namespace kv

@@ -31,7 +31,4 @@ size_t transaction_bytes(const msg::ClientTxn& txn);
 /// Errors: invalid (it has no key, names a key twice, or is over a limit).
 Status check_transaction(const msg::ClientTxn& txn, size_t value_bytes_max);
 
-/// Errors: invalid (it needs Keyspace::has_large_transactions).
-Status check_small_transaction(const msg::ClientTxn& txn);
-
 }  // namespace kv

@@ -141,7 +141,6 @@ void PartitionExchange::on_transfers(const Transfers& transfers) {
 
 void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
                                   RepairActions* actions) {
-  if (copy_ && copy_->awaits(answer.id)) return on_copy(answer, now, actions);
   Side* side = answered(answer.id, now);
   if (side == nullptr) return;
   if (answer.answer == Answer::corrupt) {
@@ -160,12 +159,6 @@ void PartitionExchange::on_leaves(const msg::TreeLeavesTold& answer, Instant now
 }
 
 void PartitionExchange::begin_salvage(RepairActions* actions) {
-  // A kv-node of the first release cannot list all leaves.
-  const auto is_too_old = [](const Side& side) { return side.nodes && !side.nodes->streams; };
-  if (std::ranges::any_of(compared(), is_too_old)) {
-    state_ = State::failed;
-    return;
-  }
   salt_ = 0;  // A short hash may miss a difference, and there may be no later exchange.
   differing_.clear();
   ask_own_keys(actions);
@@ -196,10 +189,6 @@ bool PartitionExchange::peer_is_damaged_in_own_gap() const {
 /// Makes `leaves` what the other side's are compared with. False: it does not parse.
 bool PartitionExchange::normalize(msg::TreeLeavesTold* told) const {
   if (!asks_short()) return true;
-  if (told->short_nodes.empty()) {  // A kv-node of the first release.
-    shorten(&told->leaves, salt_);
-    return true;
-  }
   auto nodes = suspected_ ? decode_short_leaves(*suspected_, told->short_nodes)
                           : decode_short_nodes(differing_, told->short_nodes);
   if (nodes) told->leaves = std::move(*nodes);
@@ -223,13 +212,8 @@ void PartitionExchange::ask_nodes(RepairActions* actions) {
 void PartitionExchange::compare_nodes(RepairActions* actions) {
   const uint8_t level = sides_[0].nodes->level;
   if (level != sides_[1].nodes->level) {
-    if (level_ == 0) {  // Asked for the same once more, they would go on like this.
-      state_ = State::failed;
-      return;
-    }
-    // A kv-node of the first release always tells all leaves.
-    level_ = 0;
-    return ask_nodes(actions);
+    state_ = State::failed;
+    return;
   }
   const auto& a = sides_[0].nodes->leaves;
   const auto& b = sides_[1].nodes->leaves;
@@ -264,11 +248,10 @@ void PartitionExchange::compare_nodes(RepairActions* actions) {
 bool PartitionExchange::begin_stream(RepairActions* actions) {
   constexpr uint64_t kLackedShare = 8;
   const msg::TreeLeavesTold &own = *sides_[0].nodes, &peers = *sides_[1].nodes;
-  if (stream_ || level_ != 1 || !own.streams || !peers.streams) return false;
+  if (stream_ || level_ != 1) return false;
   if (own.keys + std::max(settings_.stream_from, peers.keys / kLackedShare) > peers.keys)
     return false;
-  if (!copy_ && copy_pace_ != nullptr && own.copies_tables && peers.copies_tables &&
-      settings_.records_per_copied_page > 0) {
+  if (!copy_ && copy_pace_ != nullptr && settings_.records_per_copied_page > 0) {
     copy_
         .emplace(TableCopy::Plan{partition_, peer_, sides_[0].member, epoch_, slots_.owners,
                                  slots_.majority, settings_.records_per_copied_page,
@@ -393,7 +376,6 @@ void PartitionExchange::compare_keys(RepairActions* actions) {
   // Both lists are complete only up to the smaller of the last keys of those that go on.
   const auto& a = sides_[0].keys->keys;
   const auto& b = sides_[1].keys->keys;
-  // A kv-node of the first release lists its keys whatever is held here.
   const bool is_compared = sides_[1].keys->compared;
   std::vector<bool> is_alike(a.size(), is_compared);
   for (const uint32_t place : sides_[1].keys->lacked)

@@ -58,7 +58,6 @@ std::optional<PurgeChoice> choose_purge(const PurgeFacts& facts, const msg::Dead
                                         std::set<PurgeObstacle>* obstacles) {
   const PartitionRow& row = *facts.map.row(due.partition);
   PurgeChoice choice;
-  if (!facts.may_raise_rounds) choice.scope = PurgeScope::values;
   choice.listers = holders_of(row.slots);
   for (const MemberNumber member : members_of(row)) {
     const auto kind = obstacle_at(facts, member, due.partition);
@@ -66,21 +65,15 @@ std::optional<PurgeChoice> choose_purge(const PurgeFacts& facts, const msg::Dead
     obstacles->insert({*kind, member});
     const bool lacks_replica =
         kind != PurgeObstacle::Kind::hints && std::erase(choice.listers, member) > 0;
-    const bool allows_cp = !lacks_replica && facts.may_close_for_cp;
-    choice.scope = std::min(choice.scope, allows_cp ? PurgeScope::cp : PurgeScope::values);
+    choice.scope = std::min(choice.scope, lacks_replica ? PurgeScope::values : PurgeScope::cp);
   }
   if (choice.scope == PurgeScope::all) {
     if (!due.is_whole_due) choice.keyspaces = due.keyspaces;
     return choice;
   }
-  const auto is_new = [&facts](MemberNumber member) {
-    const auto status = facts.statuses.find(member);
-    return status != facts.statuses.end() && status->second.purges_in_part;
-  };
   const auto owners = static_cast<size_t>(std::ranges::count_if(
       row.slots, [&choice](const Slot& slot) { return contains(choice.listers, slot.owner); }));
-  if (owners <= row.slots.size() / 2 || !std::ranges::all_of(choice.listers, is_new))
-    return std::nullopt;
+  if (owners <= row.slots.size() / 2) return std::nullopt;
   select_keyspaces(facts.map, due, &choice);
   return choice.keyspaces.empty() ? std::nullopt : std::optional(choice);
 }

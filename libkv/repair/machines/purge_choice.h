@@ -53,8 +53,6 @@ struct PurgeFacts {
   const ClusterMap& map;
   const PurgeStatuses& statuses;
   const PurgeStatuses& earlier;  ///< Hints and lags are obstacles only if these have them, too.
-  bool may_close_for_cp = true;
-  bool may_raise_rounds = true;
 };
 
 /// Returns the slots, successors, fallbacks and leaving members of the row.
@@ -74,7 +72,6 @@ class PurgeShare {
   static PurgeShare whole() { return {0, 1}; }
   static PurgeShare of(const View& view, MemberNumber self, size_t members_per_leader);
   bool any() const { return leaders_ > 0; }
-  bool is_first() const { return any() && rank_ == 0; }
   bool has(const PartitionKey& key) const { return any() && key.partition % leaders_ == rank_; }
 
  private:

@@ -203,10 +203,7 @@ PurgeShare Purger::own_share() const {
     if (PurgeShare::of(view, self_, settings_.members_per_leader).any())
       return PurgeShare::of(view_, silent_.begin()->first, settings_.members_per_leader);
   }
-  // A member of an earlier version leads nothing unless it is the first.
-  const bool are_all_new = std::ranges::all_of(
-      earlier_words_, [](const auto& each) { return each.second.purges_in_part; });
-  return share.is_first() && !are_all_new ? PurgeShare::whole() : share;
+  return share;
 }
 
 void Purger::purge_now(Instant now) {
@@ -245,30 +242,16 @@ void Purger::ask_all(Instant now, RepairActions* actions) {
   wake_ =
       now + (phase_ == Phase::looking ? settings_.answer_timeout : settings_.retry_interval * 4);
   for (const MemberInfo& member : view_.map->members) {
-    if (!is_present(member.number)) {
-      greet_if_unheard(member.number, actions);
-      continue;
-    }
+    if (!is_present(member.number)) continue;
     const msg::RequestId id = ids_.next();
     asked_[id] = {member.number, {}, view_.epoch()};
     actions->sends.push_back({member.number, msg::PurgeStatus{id, view_.epoch()}});
   }
 }
 
-/// No round is raised while a silent member has never answered (see choose()), so it is still
-/// asked. Nothing waits for the answer, which counts however late it comes.
-void Purger::greet_if_unheard(MemberNumber member, RepairActions* actions) {
-  if (!silent_.contains(member) || have_answered_.contains(member)) return;
-  const msg::RequestId id = greetings_.try_emplace(member, ids_.next()).first->second;
-  actions->sends.push_back({member, msg::PurgeStatus{id, view_.epoch()}});
-}
-
 void Purger::on_status(const msg::PurgeStatusTold& told, Instant now, RepairActions* actions) {
-  for (const auto& [member, id] : greetings_)
-    if (id == told.id) have_answered_.insert(member);
   const auto asked = asked_.find(told.id);
   if (asked == asked_.end()) return;
-  have_answered_.insert(asked->second.member);
   if (told.answer == Answer::ok) words_[asked->second.member] = told;
   actions->to_agree.insert(actions->to_agree.end(), told.old_intents.begin(),
                            told.old_intents.end());
@@ -319,13 +302,10 @@ std::vector<msg::DeadRecords> Purger::partitions_due() const {
 void Purger::choose(Instant now, RepairActions* actions) {
   obstacles_.clear();
   asked_.clear();
-  // A kv-node that has never answered may be of the first release, which would lose the rounds.
-  for (const auto& [member, until] : silent_)
-    if (!have_answered_.contains(member)) obstacles_.insert({PurgeObstacle::Kind::away, member});
   std::erase_if(cursors_,
                 [this](const auto& each) { return view_.map->row(each.first) == nullptr; });
   const PurgeStatuses earlier = std::exchange(earlier_words_, words_);
-  const PurgeFacts facts{*view_.map, words_, earlier, now >= cp_refused_until_, obstacles_.empty()};
+  const PurgeFacts facts{*view_.map, words_, earlier};
   uint64_t total = 0, all = 0;
   for (msg::DeadRecords& due : partitions_due()) {
     const PartitionKey partition = due.partition;
@@ -375,8 +355,7 @@ void Purger::name_causes() {
       return each.kind == PurgeObstacle::Kind::hints;
     });
   for (const auto& [member, until] : silent_)
-    if (have_answered_.contains(member) && obstacles_.erase({away, member}) > 0)
-      obstacles_.insert({silent, member});
+    if (obstacles_.erase({away, member}) > 0) obstacles_.insert({silent, member});
 }
 
 /// Ends the run, and with it a purge that an admin has asked for.
@@ -499,12 +478,8 @@ void Purger::strip_unagreed(const PartitionKey& partition, Run* run) {
   std::vector<msg::KeyDigest> keys = std::exchange(run->owners_keys, {});
   const size_t slots = view_.map->row(partition)->slots.size();
   const size_t majority = majority_of(view_.map->row(partition)->slots);
-  const auto can_strip = [this](MemberNumber member) {
-    return words_.contains(member) && words_.at(member).purges_in_part;
-  };
   if (keys.size() == slots * run->agreed->size() && run->choice.listers.size() == slots) return;
-  if (!std::ranges::all_of(run->choice.listers, can_strip) || KV_PLANTED(wait_for_full_disks))
-    return;
+  if (KV_PLANTED(wait_for_full_disks)) return;
   std::ranges::sort(keys, {}, order_of);
   std::vector<msg::KeyDigest> to_strip;
   bool is_any_left = false;
@@ -529,8 +504,6 @@ void Purger::strip_unagreed(const PartitionKey& partition, Run* run) {
 }
 
 void Purger::move_cursor(const PartitionKey& partition, const Run& run) {
-  // A kv-node of an earlier version always lists from the start, so its list may end before the
-  // cursor.
   if (run.end && *run.end > cursors_[partition].after) {
     cursors_[partition] = {*run.end, run.due};
   } else {
@@ -578,7 +551,7 @@ void Purger::begin_step(Phase phase, Instant now, RepairActions* actions) {
   asked_.clear();
   std::erase_if(runs_, [this](const auto& entry) {
     const Run& run = entry.second;
-    // Closing a round for all records also removes `ap_floor`, which older members do not know.
+    // Closing a round for all records also removes `ap_floor`.
     const bool ends_ap_floor =
         run.choice.scope == PurgeScope::all && view_.map->row(entry.first)->ap_floor;
     return run.lists_missing > 0 || !run.agreed || (run.agreed->empty() && !ends_ap_floor);
@@ -616,12 +589,7 @@ void Purger::on_proposed(const msg::Proposed& proposed, Instant now) {
   if (proposed.id != proposal_ || (phase_ != Phase::raising && phase_ != Phase::closing)) return;
   wake_ = std::min(wake_, now + settings_.retry_interval);
   if (proposed.answer == Answer::ok || proposed.answer == Answer::conflict) return;
-  const auto is_of_cp = [](const auto& entry) {
-    return entry.second.choice.scope == PurgeScope::cp;
-  };
-  if (proposed.answer == Answer::invalid && std::erase_if(runs_, is_of_cp) > 0) {
-    cp_refused_until_ = now + 5 * settings_.run_max;
-  } else if (std::exchange(is_unagreed_, true)) {
+  if (std::exchange(is_unagreed_, true)) {
     obstacles_.insert({PurgeObstacle::Kind::voters});
     if (passes_left_ > 0) give_up_pass(now);
   }
@@ -648,7 +616,7 @@ bool Purger::is_drained(const PartitionKey& partition, const Run& run) const {
     const auto word = words_.find(member);
     if (word == words_.end()) return KV_PLANTED(purge_without_the_absent);
     const msg::PurgeStatusTold& told = word->second;
-    return (is_of_all || told.purges_in_part) && contains(told.begun, partition) &&
+    return contains(told.begun, partition) &&
            !contains(is_of_all ? told.behind : told.lagging, partition);
   });
 }

@@ -135,7 +135,6 @@ class Purger {
   void note_unanswered(Instant now);
   void look(Instant now, RepairActions* actions);
   void ask_all(Instant now, RepairActions* actions);
-  void greet_if_unheard(MemberNumber member, RepairActions* actions);
   void choose(Instant now, RepairActions* actions);
   std::vector<msg::DeadRecords> partitions_due() const;
   void advance_asked_pass(Instant now);
@@ -174,8 +173,6 @@ class Purger {
   std::map<msg::RequestId, Question> asked_;
   std::map<MemberNumber, Instant> silent_;  // They count as absent until then.
   std::map<MemberNumber, Instant> loss_debt_ends_;
-  std::set<MemberNumber> have_answered_;
-  std::map<MemberNumber, msg::RequestId> greetings_;
   PurgeShare share_;
   PurgeStatuses words_, earlier_words_;  // The latter are those of the last look.
   std::map<PartitionKey, Run> runs_;
@@ -192,8 +189,7 @@ class Purger {
   size_t rounds_ = 0;
   Instant rounds_until_{};  // Until then a look waits for the rounds of the last run.
   std::set<PurgeObstacle> obstacles_;
-  bool is_unagreed_ = false;    // The last change of the map was not agreed.
-  Instant cp_refused_until_{};  // An older member would misread a purge of the scope `cp`.
+  bool is_unagreed_ = false;  // The last change of the map was not agreed.
 
   // purge_now() goes through all partitions twice. The second pass takes the records that were too
   // young for the first, and the tombstones that it made.

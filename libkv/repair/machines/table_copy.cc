@@ -103,18 +103,6 @@ void TableCopy::on(msg::CopyPage page, Instant now, RepairActions* actions) {
   advance(now, actions);
 }
 
-void TableCopy::on(const msg::TreeLeavesTold& told, Instant now, RepairActions* actions) {
-  if (told.id != reading_ || !page_ || witnesses_heard_ != witnesses_checked_) return;
-  reading_ = 0;
-  if (retries_read(told.answer, now)) return;
-  if (told.copies_tables || KV_PLANTED(ask_old_members_for_pages)) {
-    ++witnesses_checked_;
-  } else {
-    witnesses_.erase(witnesses_.begin() + static_cast<std::ptrdiff_t>(witnesses_checked_));
-  }
-  advance(now, actions);
-}
-
 void TableCopy::count_votes(MemberNumber member, const msg::CopyPage& told) {
   if (!page_ || told.answer != Answer::ok || (told.silent && !KV_PLANTED(copy_on_silent_votes)))
     return;
@@ -150,13 +138,6 @@ void TableCopy::advance(Instant now, RepairActions* actions) {
     const auto unagreed = static_cast<size_t>(
         std::ranges::count_if(votes_, [this](uint8_t votes) { return votes < plan_.majority; }));
     if (unagreed * 16 > votes_.size() && witnesses_heard_ < witnesses_.size()) {
-      if (witnesses_heard_ == witnesses_checked_) {
-        // A kv-node of an earlier version would not answer a CopyRead.
-        reading_ = ids_->next();
-        return actions->sends.push_back(
-            {witnesses_[witnesses_heard_],
-             msg::TreeLeaves{reading_, plan_.epoch, plan_.partition, 1, {0}, 0, {}}});
-      }
       msg::CopyRead read = read_request();
       // The witness may have more records at the end of the previous keyspace.
       if (after_.keyspace != page_->end.keyspace) read.after = {page_->end.keyspace, {}};

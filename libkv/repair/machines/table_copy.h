@@ -43,7 +43,6 @@ class TableCopy {
   // All REQUIRE: awaits(answer.id).
   void on(msg::CopyPage page, Instant now, RepairActions* actions);
   void on(const msg::CopyWritten& written, Instant now, RepairActions* actions);
-  void on(const msg::TreeLeavesTold& told, Instant now, RepairActions* actions);
   /// Returns true if it was due, and has sent a request.
   bool on_tick(Instant now, RepairActions* actions);
   Instant next_wake() const { return has_ended_ ? Instant::max() : std::min(read_at_, retry_at_); }
@@ -65,7 +64,6 @@ class TableCopy {
   CopyPace* const pace_;
   PageSize page_size_;
   std::vector<MemberNumber> witnesses_;  // The other owners.
-  size_t witnesses_checked_ = 0;         // So many are known to understand CopyRead.
 
   msg::KeyName after_;  // All up to this key has been sent to the target.
   msg::RequestId reading_ = 0;

@@ -33,7 +33,7 @@ def failed_select():
 
 
 def failed_watch():
-    refused = ["WATCH", "a", "b"]
+    refused = ["WATCH", "a", ""]
     assert not increments("other", refused)
     client.call(*refused)
     assert increments("other")
@@ -41,7 +41,7 @@ def failed_watch():
     assert not increments("a")
     client.call(*refused)
     assert increments("a", ["WATCH", "a"])
-    pipeline(["WATCH", "a"], ["WATCH", "b"])
+    pipeline(["WATCH", "a"], ["WATCH", ""])
     assert not increments("a")
 
 

@@ -57,7 +57,6 @@ def script_sandbox():
     for name in "os", "io", "require", "load", "loadfile", "dofile", "debug", "package", "coroutine":
         assert b"nonexistent global" in good.call("EVAL", f"return {name}", 0)[1]
     assert b"binary chunk" in good.call("EVAL", b"\x1bLuaT\0", 0)[1]
-    assert b"not its KEYS[1]" in good.call("EVAL", "return redis.call('get', 'big')", 1, "kept")[1]
 
 
 def script_limits():

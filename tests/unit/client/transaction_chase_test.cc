@@ -120,13 +120,5 @@ TEST_F(TransactionChaseTest, AMovingSlotCountsOnlyWithBothOfItsMembers) {
   EXPECT_TRUE(finish_scan().starts_with("too few members"));
 }
 
-TEST_F(TransactionChaseTest, OldMembersAreNamedIfTheOthersAreTooFew) {
-  news_.intents.answered = {1, 2};
-  news_.intents.outdated = {3, 4};
-  begin_scan();
-  run_for(1s);
-  EXPECT_TRUE(actions_.end.value().starts_with("member 3 runs a version before"));
-}
-
 }  // namespace
 }  // namespace kv

@@ -60,6 +60,7 @@ TEST(MapCodec, DecodeUndoesEncode) {
 
 TEST(MapCodec, ClientsAreAFieldOfTheirOwnThatOlderReadersPassOver) {
   ClusterMap map = sample_map();
+  map.release = 6;
   const size_t without = encode_map(map).size();
   map.clients = {{"ops", std::string(32, 'o'), ClientRole::admin, {}},
                  {"web", std::string(32, 'w'), ClientRole::write, {"default", "sessions"}}};

@@ -190,7 +190,6 @@ TEST_F(WatchDeskTest, APollForIntentsCountsOnlyMembersThatCanHaveToldAllOfThem) 
   EXPECT_EQ(poll_with([](auto* told) { ++told->epoch; }).answered, (msg::Members{1, 2}));
   EXPECT_EQ(poll_with([](auto* told) { told->knows_intents = false; }).answered,
             (msg::Members{1, 2}));
-  EXPECT_EQ(poll_with([](auto* told) { told->of_intents = false; }).outdated, msg::Members{3});
   EXPECT_EQ(poll_with([](auto* told) { told->lost = true; }).reset, msg::Members{3});
   EXPECT_TRUE(reply().intents.partitions.empty());
   request_.watch.ring = 0;

@@ -148,7 +148,8 @@ class GossipServiceTest : public ::testing::Test {
 
   Answer propose(MemberNumber at, ClusterMap map) {
     asker_.proposed.reset();
-    asker_.ask(at, msg::Propose{1, 3s, std::make_shared<const ClusterMap>(std::move(map))});
+    asker_.ask(at, msg::Propose{1, 3s, std::make_shared<const ClusterMap>(std::move(map)),
+                                kOwnCapabilities});
     run(4s);
     return asker_.proposed ? asker_.proposed->answer : Answer::late;
   }
@@ -244,19 +245,29 @@ TEST_F(GossipServiceTest, AnOldStoreGetsANewIdBeforeItVotesAgain) {
   EXPECT_EQ(members_[0]->service->map()->member(3)->store_id, member.directory->store_id());
 }
 
-// propose() names no capabilities, like a command of version 0.2.0.
-TEST_F(GossipServiceTest, AProposalOfAnOlderCommandKeepsTheFieldsThatItSkipped) {
-  ClusterMap map = first_map();
-  std::vector<std::string> warnings;
-  ASSERT_TRUE(add_keyspace({.n = 1}, &map, &warnings));
-  map = *with_changed_keyspace(map, "default", {.n = 3});
-  map.epoch = 1;
-  ASSERT_EQ(propose(1, map), Answer::ok);
-  ClusterMap skipped = *with_weight(map, 2, 7);
-  skipped.placements[0].target_n = 0;
-  skipped.keyspaces[0].target_r = skipped.keyspaces[0].target_w = 0;
-  ASSERT_EQ(propose(2, skipped), Answer::ok);
-  EXPECT_EQ(*members_[0]->service->map(), *with_weight(map, 2, 7));
+TEST_F(GossipServiceTest, AMemberWithADaemonThatIsTooOldIsIgnoredUntilItIsUpgraded) {
+  ASSERT_EQ(propose(1, first_map()), Answer::ok);
+  const auto run_node_of_member_3 = [this](Capabilities capabilities) {
+    asker_.ask(3, msg::Watch{DaemonKind::node, 3, 0, 0, false, capabilities});
+    run(1s);
+    asker_.ask(1, msg::Watch{DaemonKind::coordinator, 1, 0, 0, false, kOwnCapabilities});
+    run(100ms);
+    return asker_.members.at(2);
+  };
+  const msg::MemberSeen old = run_node_of_member_3(1022);
+  EXPECT_EQ(old.liveness, Liveness::down);
+  EXPECT_TRUE(is_too_old(old.release));
+  const auto change_at = [this](MemberNumber member) {
+    return propose(member, *with_weight(*members_[member - 1]->service->map(), 2, 6 + member));
+  };
+  EXPECT_NE(change_at(3), Answer::ok);
+  EXPECT_EQ(change_at(1), Answer::ok);
+
+  const msg::MemberSeen upgraded = run_node_of_member_3(kOwnCapabilities);
+  EXPECT_EQ(upgraded.liveness, Liveness::alive);
+  EXPECT_EQ(upgraded.release, kOwnRelease);
+  run(5s);
+  EXPECT_EQ(*members_[2]->service->map(), *members_[0]->service->map());
 }
 
 TEST_F(GossipServiceTest, AProposalThatLostWhileItsFirstVoterWasSilentIsAConflict) {
@@ -265,12 +276,13 @@ TEST_F(GossipServiceTest, AProposalThatLostWhileItsFirstVoterWasSilentIsAConflic
   ASSERT_EQ(propose(1, map), Answer::ok);
   // Member 3 passes the proposal on to voter 1, which does not get it, and a second later to 2.
   network_.cut(3, 1);
-  asker_.ask(3, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(*with_weight(map, 3, 5))});
+  asker_.ask(3, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(*with_weight(map, 3, 5)),
+                             kOwnCapabilities});
   run(100ms);
   network_.heal_all();
   for (const uint32_t weight : {2u, 3u}) {
     map = *with_weight(map, 1, weight);
-    asker_.ask(1, msg::Propose{1, 3s, std::make_shared<const ClusterMap>(map)});
+    asker_.ask(1, msg::Propose{1, 3s, std::make_shared<const ClusterMap>(map), kOwnCapabilities});
     run(300ms);
   }
   ASSERT_EQ(members_[1]->service->map()->epoch, 3u);
@@ -285,7 +297,7 @@ TEST_F(GossipServiceTest, AProposalWaitsForTheMapThatItWasMadeFrom) {
   const ClusterMap second = *with_weight(first_map(), 1, 2);
   const ClusterMap third = *with_weight(second, 1, 3);
   EXPECT_EQ(propose(2, third), Answer::unavailable);
-  asker_.ask(2, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(third)});
+  asker_.ask(2, msg::Propose{9, 3s, std::make_shared<const ClusterMap>(third), kOwnCapabilities});
   run(100ms);
   propose(1, second);
   EXPECT_EQ(*members_[0]->service->map(), third);
@@ -342,7 +354,8 @@ TEST_F(GossipServiceTest, AStartIsJudgedByTheVoters) {
   ASSERT_EQ(propose(1, first_map()), Answer::ok);
   const auto show = [&](uint64_t start, bool is_new) {
     asker_.judged.reset();
-    asker_.ask(2, msg::StartShown{9, 2, 77, start, is_new});
+    const uint64_t name = ++starts_;
+    asker_.ask(2, msg::StartShown{9, 2, 77, start, is_new, name, 0, false, start - 1, {name}});
     run(3s);
     return asker_.judged && asker_.judged->known;
   };
@@ -363,7 +376,8 @@ TEST_F(GossipServiceTest, AVoterStillKnowsAfterItsRestartThatAMemberIsBehind) {
   ASSERT_EQ(propose(1, first_map()), Answer::ok);
   const auto show = [&](uint64_t incarnation, uint64_t start, uint64_t run_number) {
     asker_.judged.reset();
-    asker_.ask(2, msg::StartShown{9, 2, incarnation, start, true, run_number});
+    asker_.ask(
+        2, msg::StartShown{9, 2, incarnation, start, true, run_number, 0, false, 0, {run_number}});
     run(3s);
     return asker_.judged.value_or(msg::StartJudged());
   };
@@ -374,16 +388,7 @@ TEST_F(GossipServiceTest, AVoterStillKnowsAfterItsRestartThatAMemberIsBehind) {
   run(1s);
   const msg::StartJudged judged = show(78, 1, 901);
   EXPECT_TRUE(judged.behind);
-  EXPECT_TRUE(judged.known);
-}
-
-TEST_F(GossipServiceTest, TellsItsHistory) {
-  ASSERT_EQ(propose(1, first_map()), Answer::ok);
-  asker_.ask(2, msg::Ask{3, 1s, "map-history", Report()});
-  run(100ms);
-  ASSERT_TRUE(asker_.told);
-  ASSERT_EQ(asker_.told->report.elements().size(), 1u);
-  EXPECT_EQ(asker_.told->report.elements()[0].find("reason")->as_text(), "kv-init");
+  EXPECT_EQ(judged.latest, 5U);
 }
 
 TEST_F(GossipServiceTest, AWipedVoterDoesNotVoteButTheOthersDo) {

@@ -191,18 +191,6 @@ TEST_F(ClusterTimeTest, TwoMembersThatAreNotDeadHaveNoDispute) {
   }
 }
 
-TEST_F(ClusterTimeTest, AMemberAmongOlderVersionsUsesItsOwnClock) {
-  hear(2, WallTime());
-  pass(1min);
-  EXPECT_EQ(agreement_.source(now_), TimeSource::unknown);
-  daemon_.on_map(make_map(3, 3));
-  daemon_.on_view_told(told(TimeSource::unknown), right_, now_);
-  EXPECT_FALSE(daemon_.is_disputed());
-  hear(3, right_);
-  agreed_with(right_ + 2h);
-  EXPECT_EQ(agreement_.source(now_), TimeSource::disputed);
-}
-
 TEST_F(ClusterTimeTest, ADaemonHasNoTimeUntilItsGossipReportsOne) {
   daemon_.on_map(make_map(3, 3));
   EXPECT_TRUE(daemon_.is_disputed());

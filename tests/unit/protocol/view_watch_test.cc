@@ -129,13 +129,13 @@ TEST_F(WatchBoardTest, ItsOwnPauseIsNotADaemonsSilence) {
 }
 
 TEST_F(WatchBoardTest, AnOlderDaemonCountsUntilANewerOneTakesItsPlace) {
-  EXPECT_EQ(board_.capabilities(), kOwnCapabilities);
-  watch(AskerId{1}, 1, 7);  // Like version 0.2.0, it announces no bits.
+  EXPECT_EQ(board_.release(), kOwnRelease);
+  watch(AskerId{1}, 1, 7);  // It announces no release.
   board_.on_tick(Instant() + 1h);
-  EXPECT_EQ(board_.capabilities() & kKnowsKeyGroups, 0u) << "it may only be paused";
+  EXPECT_TRUE(is_too_old(board_.release())) << "it may only be paused";
   const msg::Watch newer{DaemonKind::node, 1, 1, 7, false, kOwnCapabilities};
   board_.on_watch(newer, AskerId{2}, news_, Instant() + 1h, actions_);
-  EXPECT_EQ(board_.capabilities(), kOwnCapabilities);
+  EXPECT_EQ(board_.release(), kOwnRelease);
 }
 
 TEST_F(WatchBoardTest, AnotherMembersDaemonIsAnsweredButNotCounted) {

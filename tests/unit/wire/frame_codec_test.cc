@@ -156,15 +156,19 @@ size_t fields_needed() {
   return count - later_fields<M>();
 }
 
-// Both versions serve one cluster: what is added to a message later may be missing.
-TEST(FrameCodec, NoMessageNeedsMoreFieldsThanTheFirstReleaseSends) {
+// Clients that follow the manual send no more than these fields, and neither do the members of the
+// previous release.
+TEST(FrameCodec, NoMessageNeedsMoreFieldsThanClientsAndThePreviousReleaseSend) {
   const std::map<int, size_t> sent = {
-      {1, 3},   {2, 5},   {3, 4},   {4, 4},   {5, 4},   {16, 13}, {17, 8},  {18, 6},  {19, 7},
-      {20, 10}, {21, 7},  {32, 14}, {33, 6},  {34, 2},  {35, 9},  {36, 6},  {37, 7},  {38, 8},
-      {39, 8},  {40, 6},  {41, 4},  {64, 6},  {65, 5},  {66, 3},  {67, 3},  {68, 4},  {69, 3},
-      {70, 4},  {71, 7},  {72, 5},  {73, 3},  {74, 4},  {75, 1},  {76, 5},  {77, 4},  {96, 3},
-      {97, 1},  {98, 1},  {99, 4},  {100, 8}, {101, 4}, {102, 6}, {103, 3}, {104, 4}, {105, 4},
-      {106, 4}, {107, 7}, {108, 6}, {109, 7}, {110, 5}, {111, 1}, {112, 4}};
+      {1, 3},   {2, 5},   {3, 4},   {4, 4},    {5, 4},   {16, 13},  {17, 8},  {18, 6},  {19, 7},
+      {20, 10}, {21, 7},  {32, 18}, {33, 9},   {34, 2},  {35, 11},  {36, 8},  {37, 8},  {38, 11},
+      {39, 11}, {40, 9},  {41, 4},  {42, 10},  {43, 8},  {44, 13},  {45, 8},  {46, 10}, {47, 10},
+      {64, 6},  {65, 6},  {66, 3},  {67, 3},   {68, 5},  {69, 7},   {70, 11}, {71, 14}, {72, 15},
+      {73, 3},  {74, 5},  {75, 1},  {76, 10},  {77, 6},  {78, 2},   {79, 7},  {80, 2},  {81, 10},
+      {82, 8},  {83, 4},  {84, 3},  {85, 7},   {86, 8},  {87, 3},   {88, 8},  {89, 12}, {90, 10},
+      {91, 5},  {96, 3},  {97, 1},  {98, 1},   {99, 4},  {100, 8},  {101, 4}, {102, 6}, {103, 3},
+      {104, 4}, {105, 4}, {106, 8}, {107, 10}, {108, 7}, {109, 10}, {110, 6}, {111, 1}, {112, 4},
+      {113, 1}, {114, 1}};
 #define KV_COMPARE_(number, name)                                  \
   if (const auto found = sent.find(number); found != sent.end()) { \
     EXPECT_EQ(fields_needed<msg::name>(), found->second) << #name; \
@@ -238,17 +242,17 @@ TEST(FrameCodec, ValuesAreWindowsIntoTheFrame) {
 }
 
 TEST(FrameCodec, StructsWithinAMessageMayLackTheirLaterFieldsToo) {
-  // [1, nil, 0, [Fetched: id 5, ok, epoch 1, [[ok, RECORD, round 7]]]]
-  const Frame frame{std::string("\x94\x01\xc0\x00\x91\x95\x4a\x05\x00\x01\x91\x93\x00", 13) +
-                    encode_record(Record()) + "\x07"};
+  // [1, nil, 0, [Heartbeats: from 2, epoch 1, [[member 2, start 3, counter 4, daemons 15, []]]]]
+  const Frame frame{
+      std::string("\x94\x01\xc0\x00\x91\x94\x60\x02\x01\x91\x95\x02\x03\x04\x0f\x90", 16)};
   struct Taken {
-    msg::Fetched fetched;
-    void on(msg::Fetched&& told) { fetched = std::move(told); }
+    msg::Heartbeats heartbeats;
+    void on(msg::Heartbeats&& told) { heartbeats = std::move(told); }
   } taken;
   ASSERT_TRUE(FrameParser(frame).for_each(taken));
-  ASSERT_EQ(taken.fetched.records.size(), 1u);
-  EXPECT_EQ(taken.fetched.records[0].round, 7u);
-  EXPECT_FALSE(taken.fetched.records[0].silent);
+  ASSERT_EQ(taken.heartbeats.rows.size(), 1U);
+  EXPECT_EQ(taken.heartbeats.rows[0].counter, 4U);
+  EXPECT_EQ(taken.heartbeats.rows[0].capabilities, 0U);
 }
 
 }  // namespace

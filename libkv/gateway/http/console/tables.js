@@ -69,7 +69,7 @@ export function showMembers(status) {
     {
       title: 'Version',
       help: 'The version of its kv-node',
-      cell: (row) => row.version || (row.keys === null ? '–' : 'before 0.4.0'),
+      cell: (row) => row.version || '–',
     },
     { title: 'Voter', cell: (row) => (status.voters.includes(row.member) ? 'yes' : '') },
     numbers('Replicas', 'The partitions that it holds', (row) => row.slots),

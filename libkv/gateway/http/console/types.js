@@ -13,7 +13,7 @@
  * @property {?number} keys This and what follows is null if the member has not told it.
  * @property {?number} disk_bytes
  * @property {?number} [disk_free_bytes]
- * @property {?string} [version] That of its kv-node. Versions before 0.4.0 do not tell it.
+ * @property {?string} [version] That of its kv-node.
  * @property {?boolean} disk_is_full
  * @property {?number} hints
  * @property {?number} owed

@@ -69,13 +69,10 @@ Reply reply_too_large_error() {
 }
 
 Reply too_many_keys_error(size_t keys_max) {
-  const std::string cure = keys_max < limits::transaction_keys_max
-                               ? ", or raise that with kv-keyspace alter KEYSPACE --transactions "
-                                 "once all members are upgraded"
-                               : "; only in a cache (redis.caches) may a script outside MULTI "
-                                 "delete more, if it does not read them";
-  return limit_error("at most " + std::to_string(keys_max) +
-                     " keys can be used atomically: use fewer at a time" + cure);
+  return limit_error(
+      "at most " + std::to_string(keys_max) +
+      " keys can be used atomically: use fewer at a time; only in a cache "
+      "(redis.caches) may a script outside MULTI delete more, if it does not read them");
 }
 
 Reply list_too_large_error() {

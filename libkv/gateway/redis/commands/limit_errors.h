@@ -36,7 +36,7 @@ inline constexpr std::array<LimitDescription, 10> kLimits = {{
     {"key_bytes", "no setting lifts it: use a hash of a long key, and no empty one"},
     {"value_bytes", "raise value_bytes_max on all members and in the gateway's file"},
     {"transaction_keys",
-     "give the keyspace --transactions if the error says so; a script may delete more keys only in "
+     "use fewer keys at a time; a script may delete more keys only in "
      "a cache (CACHES in kv-redis(8))"},
     {"transaction_bytes", "raise value_bytes_max on all members and in the gateway's file"},
     {"transaction_time", "no setting lifts it: send fewer commands in one MULTI"},

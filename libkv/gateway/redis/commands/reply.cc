@@ -91,8 +91,6 @@ Reply cluster_error(Answer answer, const std::string& detail) {
   if (answer == Answer::denied)
     return Reply::error((is_size_limit_text(why) ? "OOM " : "NOPERM ") + why);
   if (answer == Answer::invalid && limit_named_in(why)) return limit_error(why);
-  if (answer == Answer::invalid && why.find(" has no transactions: ") != std::string::npos)
-    return Reply::error("CROSSSLOT " + why);
   if (answer == Answer::not_found) return misconfigured_error(why);
   if (answer == Answer::invalid || answer == Answer::corrupt) return Reply::error("ERR " + why);
   if (!is_refusal(answer))
@@ -135,12 +133,6 @@ Reply unknown_subcommand_error(BytesView command, BytesView subcommand) {
   return Reply::error("ERR unknown subcommand '" + std::string(subcommand.substr(0, 128)) +
                       "' of " + std::string(command) +
                       ": kv-redis(8) lists those that kv-redis has");
-}
-
-Reply needs_transactions_error(const std::string& start) {
-  return Reply::error(start +
-                      ": this keyspace changes one key at a time; allow several with kv-keyspace "
-                      "alter KEYSPACE --transactions");
 }
 
 }  // namespace kv::redis

@@ -69,8 +69,5 @@ Reply wrong_type_error();
 Reply not_an_integer_error();
 Reply arity_error(BytesView command);
 Reply unknown_subcommand_error(BytesView command, BytesView subcommand);
-/// Returns the refusal of a keyspace without transactions. `start` has the code and what is
-/// refused.
-Reply needs_transactions_error(const std::string& start);
 
 }  // namespace kv::redis

@@ -3,8 +3,7 @@
 // A string is stored as it is, so that kv-get and GET see the same bytes. Other types begin with a
 // reserved prefix, and a string that happens to begin with that prefix is escaped.
 //
-// A set, sorted set or list has the form of a hash with one reserved field. A gateway of 0.3.0
-// knows only strings and hashes, and stores such a value unchanged when it sets an expiry.
+// A set, sorted set or list has the form of a hash with one reserved field.
 // On disk: never change.
 #pragma once
 

@@ -39,7 +39,6 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
   ++counters->errors;
   counters->unknown += error.text.starts_with("UNKNOWN") ? 1 : 0;
   counters->unavailable += error.text.starts_with("TRYAGAIN") ? 1 : 0;
-  counters->lacking_transactions += error.text.ends_with("--transactions") ? 1 : 0;
   if (error.text.starts_with("MISCONF ")) {
     ++counters->misconfigured;
     counters->last_misconfigured = error.text.substr(0, 512);

@@ -151,7 +151,6 @@ Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
 
 /// The queues keep a pipeline's order only for keys that are named.
 bool Dispatcher::may_use_unknown_keys(const Arguments& arguments) const {
-  if (!shared_.has_transactions(keyspace())) return false;
   const auto may_use = [this](const Arguments& each) {
     return may_use_undeclared_keys(each, shared_);
   };
@@ -180,17 +179,6 @@ std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) con
       "to redis.databases in kv.toml");
 }
 
-std::optional<Reply> Dispatcher::check_key_command(const KeyCommand& command,
-                                                   const Arguments& arguments) const {
-  if (auto error = check_arguments(command, arguments)) return error;
-  if (command.spread != KeySpread::together || shared_.has_transactions(keyspace()) ||
-      distinct_keys(command, arguments).size() <= 1)
-    return std::nullopt;
-  // Libraries recognize this error, and some then do without the command.
-  return check_database(keyspace())
-      .value_or(needs_transactions_error("ERR unknown command '" + arguments[0] + "'"));
-}
-
 std::optional<Reply> Dispatcher::objection(const std::string& name,
                                            const Arguments& arguments) const {
   const bool needs_no_password =
@@ -198,7 +186,7 @@ std::optional<Reply> Dispatcher::objection(const std::string& name,
   if (!is_authenticated_ && !needs_no_password)
     return Reply::error("NOAUTH Authentication required.");
   if (const KeyCommand* command = find_key_command(name))
-    return check_key_command(*command, arguments);
+    return check_arguments(*command, arguments);
   const Command* command = find_command(name);
   if (command == nullptr) return unknown_command_error(name, arguments);
   if (!has_arity(command->arity, arguments.size())) return arity_error(name);
@@ -247,10 +235,9 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
   const Command& command = *find_command(name);
   if (command.stateless != nullptr) return {.reply = command.stateless(arguments, shared_)};
   if (command.at_once != nullptr) return {.reply = (this->*command.at_once)(arguments)};
-  // If the database is not served, run() has a better error for a script with keys.
-  const bool has_transactions =
-      check_database(keyspace()) ? arguments[2] != "0" : shared_.has_transactions(keyspace());
-  return script_part(arguments, shared_, has_transactions, script_time);
+  // A script that declares no key runs even if the database is not served.
+  const bool may_use_keys = !check_database(keyspace()) || arguments[2] != "0";
+  return script_part(arguments, shared_, may_use_keys, script_time);
 }
 
 void Dispatcher::run(KeyJob job, Respond respond) {
@@ -311,9 +298,8 @@ std::optional<Reply> Dispatcher::check_watch(const std::set<std::string>& added)
   if (auto error = check_database(keyspace())) return error;
   if (watch_ && watch_->keyspace != keyspace()) return other_database_error();
   const size_t count = added.size() + (watch_ ? watch_->versions.size() : 0);
-  if (count > 1 && !shared_.has_transactions(keyspace())) return one_watched_key_error();
-  const size_t keys_max = shared_.queues.facts_of(keyspace()).keys_max();
-  if (count > keys_max) return too_many_keys_error(keys_max);
+  if (count > thresholds.redis_transaction_keys)
+    return too_many_keys_error(thresholds.redis_transaction_keys);
   return std::nullopt;
 }
 

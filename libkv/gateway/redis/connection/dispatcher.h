@@ -72,8 +72,6 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   static const Command* find_command(const std::string& name);
   std::optional<Reply> objection(const std::string& name, const Arguments& arguments) const;
   std::optional<Reply> check_database(const std::string& keyspace) const;
-  std::optional<Reply> check_key_command(const KeyCommand& command,
-                                         const Arguments& arguments) const;
   std::optional<Reply> check_watch(const std::set<std::string>& added) const;
   bool may_use_unknown_keys(const Arguments& arguments) const;
   void note_failed_watch(const Arguments& arguments);

@@ -29,12 +29,10 @@ class HiddenErrorLog {
     Instant next_{};
   };
 
-  std::string keyspaces_without_transactions() const;
-
   const SharedState& shared_;
   Log& log_;
   std::array<Throttle, kLimits.size()> limits_;
-  Throttle misconfigured_, lacking_transactions_, too_large_, without_transactions_;
+  Throttle misconfigured_, too_large_;
 };
 
 }  // namespace kv::redis

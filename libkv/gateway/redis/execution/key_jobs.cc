@@ -194,17 +194,6 @@ void run_for_each_key(const KeyJob& job, std::vector<KeyStep> steps,
     shared.queues.add(job.keyspace, key, std::move(operation), job.waited);
 }
 
-/// Returns an error if the job must be atomic, and cannot.
-std::optional<Reply> check_atomic(const KeyJob& job, const JobShape& shape, size_t keys_max,
-                                  bool has_transactions) {
-  if (shape.keys.size() > 1 && !has_transactions)
-    return job.watched.empty()
-               ? needs_transactions_error("CROSSSLOT these keys would have to be used atomically")
-               : one_watched_key_error();
-  if (shape.keys.size() > keys_max) return too_many_keys_error(keys_max);
-  return std::nullopt;
-}
-
 }  // namespace
 
 JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& shared) {
@@ -221,18 +210,16 @@ JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& sha
 void run_job(KeyJob job, SharedState& shared, Respond respond) {
   if (is_plain_step(job, shared)) return run_plain_step(std::move(job), shared, std::move(respond));
   JobShape shape = shape_of(job);
-  const DatabaseFacts facts = shared.queues.facts_of(job.keyspace);
-  const bool has_transactions = shared.has_transactions(job.keyspace);
-  const bool has_parted_flushes = facts.cache_ttl > Duration() && has_transactions;
+  const bool has_parted_flushes = shared.queues.facts_of(job.keyspace).cache_ttl > Duration();
   const bool may_delete_in_parts = has_parted_flushes && !job.is_transaction &&
                                    !job.parts[0].steps.empty() && job.parts[0].steps[0].script;
   if (may_delete_in_parts && shape.keys.size() > thresholds.redis_bulk_arguments)
     shape.keys.clear();
-  const std::optional<Reply> obstacle =
-      check_atomic(job, shape, facts.keys_max(), has_transactions);
-  if (obstacle && shape.must_be_atomic) return respond(*obstacle);
+  const bool is_too_large = shape.keys.size() > thresholds.redis_transaction_keys;
+  if (is_too_large && shape.must_be_atomic)
+    return respond(too_many_keys_error(thresholds.redis_transaction_keys));
   // A part that was refused has no steps, so `shape` lacks its keys.
-  if (job.is_transaction && has_transactions)
+  if (job.is_transaction)
     for (const JobPart& part : job.parts)
       if (is_size_error(part.reply)) return respond(part.reply);
   const auto running = std::make_shared<RunningJob>();
@@ -246,14 +233,9 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   }
   std::vector<KeyStep> steps = take_steps(job, running.get());
   if (steps.empty() && job.watched.empty()) return finish_job(*running);
-  // Version 0.4.0 has split a larger MULTI even if it had a script with unknown keys.
-  const bool may_split =
-      !shape.must_be_atomic &&
-      (!shape.has_unknown_keys || shape.keys.size() > limits::small_transaction_keys_max);
-  if (obstacle || (may_split && (shape.keys.size() <= 1 || !job.should_be_atomic))) {
-    if (obstacle && job.should_be_atomic)
-      ++(has_transactions ? shared.counters.not_atomic_too_large
-                          : shared.counters.not_atomic_without_transactions);
+  const bool may_split = !shape.must_be_atomic && !shape.has_unknown_keys;
+  if (is_too_large || (may_split && (shape.keys.size() <= 1 || !job.should_be_atomic))) {
+    if (is_too_large && job.should_be_atomic) ++shared.counters.not_atomic_too_large;
     return run_for_each_key(job, std::move(steps), running, shared);
   }
   KeyOperation operation{job.connection, std::move(steps), std::move(job.watched)};
@@ -262,10 +244,9 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
     take_outcome(running, running->places, std::move(outcome));
   };
   if (may_split) {
-    operation.split = [running, connection = job.connection, &counters = shared.counters](
-                          std::vector<KeyStep> all, const Reply& refusal) {
-      ++(limit_of(refusal) ? counters.not_atomic_too_large
-                           : counters.not_atomic_without_transactions);
+    operation.split = [running, connection = job.connection,
+                       &counters = shared.counters](std::vector<KeyStep> all) {
+      ++counters.not_atomic_too_large;
       return split_by_keys(std::move(all), connection, running);
     };
   }
@@ -281,11 +262,6 @@ Reply reply_to_exec(Reply reply, size_t commands, bool has_watch) {
   const bool is_repeated = limit_of(reply) || is("UNKNOWN ") ||
                            (!has_watch && (is("TRYAGAIN ") || is("NOPERM ") || is("OOM ")));
   return is_repeated ? Reply::array(std::vector<Reply>(commands, reply)) : reply;
-}
-
-Reply one_watched_key_error() {
-  return needs_transactions_error(
-      "CROSSSLOT with WATCH, a transaction may use only the one watched key");
 }
 
 }  // namespace kv::redis

@@ -37,6 +37,5 @@ void run_job(KeyJob job, SharedState& shared, Respond respond);
 /// Repeats the error of a whole MULTI for each of its commands, where phpredis would hide it. In
 /// place of that array, it returns false or waits for further replies.
 Reply reply_to_exec(Reply reply, size_t commands, bool has_watch);
-Reply one_watched_key_error();
 
 }  // namespace kv::redis

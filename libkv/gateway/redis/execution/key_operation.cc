@@ -44,7 +44,7 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
     bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
   }
-  // A MULTI on one key reports the error among its replies, as release 0.3.0 does.
+  // A MULTI on one key reports the error among its replies.
   const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);
   if (has_several && too_large != outcome.replies.end() &&
       (keys.size() > 1 || std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys)))

@@ -56,20 +56,14 @@ struct KeyOperation {
   bool has_waited_for_memory = false;         ///< For most of its time, before it was queued.
   /// If it is set and the steps do not fit into a transaction, this is called in place of `done`.
   /// The operations that it returns then run.
-  std::function<KeyOperations(std::vector<KeyStep>, const Reply& refusal)> split = {};
+  std::function<KeyOperations(std::vector<KeyStep>)> split = {};
   /// It is a lone script in a cache. If it needs too many keys, its unread deletes may go first.
   bool may_delete_in_parts = false;
 };
 
 /// A keyspace's settings, as far as operations depend on them.
 struct DatabaseFacts {
-  bool has_large_transactions = false;
   Duration cache_ttl{};  ///< Zero unless it is declared a cache.
-
-  size_t keys_max() const {
-    return has_large_transactions ? thresholds.redis_transaction_keys
-                                  : limits::small_transaction_keys_max;
-  }
 };
 
 struct RequestCounters {

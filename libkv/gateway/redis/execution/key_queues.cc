@@ -92,15 +92,12 @@ void KeyQueues::advance_line(Queue& queue) {
       continue;
     }
     if (!place->stalls_at && std::ranges::none_of(reservation->connections, is_held_up)) {
-      // Without holds, the writes that pass a transaction could starve it.
-      const bool may_stall = facts_of(queue.keyspace()).has_large_transactions;
-      place->stalls_at = may_stall ? now + kStallTime : Instant::max();
+      place->stalls_at = now + kStallTime;
       reservation->is_passed = reservation->is_passed || place != queue.line.begin();
       append(queue, {.operation = {}, .reservation = reservation});
     }
     if (place->stalls_at > now) {
-      if (next != queue.line.end() && place->stalls_at != Instant::max() &&
-          !std::exchange(place->is_timed, true))
+      if (next != queue.line.end() && !std::exchange(place->is_timed, true))
         stalls_.emplace(*place->stalls_at, queue.name);
       return;
     }
@@ -158,8 +155,8 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
   if (is_new) {
     const KeyTransaction::Context context{limit_,   link_,        counters_, cursors_,
                                           decoded_, list_memory_, flushes_};
-    reservation = &reservations_.emplace_front(
-        Reservation{{keyspace, keys, empty_state(keyspace), facts_of(keyspace), context}});
+    reservation =
+        &reservations_.emplace_front(Reservation{{keyspace, keys, empty_state(keyspace), context}});
     reservation->place = reservations_.begin();
     reservation->task.owner = reservation;
     reservation->task.keyspace = reservation->transaction.keyspace();
@@ -349,7 +346,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   KeyState absent = empty_state(queue.keyspace());
   absent.now = state.now;
   KeySet keys(std::move(absent), {std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys),
-                                  facts_of(queue.keyspace()).keys_max()});
+                                  thresholds.redis_transaction_keys});
   keys.add(key, std::exchange(state, {}), true);
   keys.begin_undo();
   waiting.outcome = run_steps(steps, keys, link_, reply_bytes);

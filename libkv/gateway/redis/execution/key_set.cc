@@ -72,7 +72,7 @@ std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
 Reply KeySet::refusal() {
   ++refusals_;
   if (options_.may_guess) return too_many_keys_error(options_.keys_max);
-  return needs_transactions_error("LIMIT Script attempted to access a key that is not its KEYS[1]");
+  return limit_error("Script attempted to access a key that is not its KEYS[1]");
 }
 
 Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need need) {
@@ -126,7 +126,7 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
 Reply KeySet::list(const Arguments& arguments) {
   if (!options_.may_guess) {
     ++refusals_;
-    return needs_transactions_error("LIMIT Script attempted to list keys");
+    return limit_error("Script attempted to list keys");
   }
   KeyListings::Writes writes{[this](const std::string& key) {
     const auto found = entries_.find(key);

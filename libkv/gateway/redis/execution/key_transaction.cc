@@ -17,7 +17,7 @@ constexpr size_t kUncommittableMax = 16;
 
 /// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
 bool allows_split(const Reply& failure) {
-  return (limit_of(failure) && !is_size_error(failure)) || failure.text.starts_with("CROSSSLOT ");
+  return limit_of(failure) && !is_size_error(failure);
 }
 
 }  // namespace
@@ -81,8 +81,8 @@ void KeyTransaction::read_snapshot(Duration waited) {
   request.keyspace = keyspace_;
   // After a conflict, an operation that watches keys is most likely aborted.
   const auto written = std::ranges::find(keys_, first_.conflicting_write);
-  request.holds = written != keys_.end() && facts_.has_large_transactions &&
-                  first().watched.empty() && !KV_PLANTED(redis_never_hold);
+  request.holds =
+      written != keys_.end() && first().watched.empty() && !KV_PLANTED(redis_never_hold);
   if (request.holds) std::iter_swap(keys_.begin(), written);
   for (const std::string& key : keys_)
     request.keys.push_back(
@@ -100,7 +100,7 @@ void KeyTransaction::read_snapshot(Duration waited) {
 
 /// The values are too large together. Returns false if there is no way left to read fewer.
 bool KeyTransaction::reads_less() {
-  if (facts_.has_large_transactions && !std::exchange(first_.probes, true)) return true;
+  if (!std::exchange(first_.probes, true)) return true;
   if (first_.undeclared.empty() || !(std::exchange(first_.keeps_unused_keys, false) ||
                                      std::exchange(first_.takes_optional_keys, false)))
     return false;
@@ -150,8 +150,8 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   if (!first_.listings)
     first_.listings = std::make_unique<KeyListings>(keyspace_, context_.cursors);
   KeySet keys(std::move(absent),
-              {true, facts_.keys_max(), first_.takes_optional_keys, first_.deletes_unread,
-               context_.list_memory.bytes_max(), first_.listings.get()});
+              {true, thresholds.redis_transaction_keys, first_.takes_optional_keys,
+               first_.deletes_unread, context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   const size_t committable = run_batch(keys, versions, records);
@@ -398,7 +398,7 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
     outcome.failure = Reply::error(
         "UNKNOWN only some of the script's keys may have been deleted: " + outcome.failure->text);
   if (outcome.failure && operation.split && allows_split(*outcome.failure)) {
-    for (auto& part : operation.split(std::move(operation.steps), *outcome.failure))
+    for (auto& part : operation.split(std::move(operation.steps)))
       split_.push_back(std::move(part));
   } else {
     operation.done(std::move(outcome));

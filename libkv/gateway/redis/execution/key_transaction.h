@@ -47,11 +47,10 @@ class KeyTransaction {
   /// `keys` has all that its operations name or watch, sorted and each once. `absent` is the state
   /// of a key that does not exist.
   KeyTransaction(std::string keyspace, std::vector<std::string> keys, KeyState absent,
-                 const DatabaseFacts& facts, const Context& context)
+                 const Context& context)
       : keyspace_(std::move(keyspace)),
         declared_(std::move(keys)),
         absent_(std::move(absent)),
-        facts_(facts),
         context_(context) {}
 
   /// REQUIRES: no round has begun, since a snapshot must not be older than its operations.
@@ -133,7 +132,6 @@ class KeyTransaction {
   const std::string keyspace_;
   const std::vector<std::string> declared_;
   KeyState absent_;
-  const DatabaseFacts facts_;
   const Context context_;
   std::deque<Waiting> waiting_;
   KeyOperations split_;

@@ -59,7 +59,7 @@ bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared) {
   return !entry->second;
 }
 
-JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_use_keys,
                     const std::shared_ptr<Duration>& spent) {
   if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
   const std::string name = lower_case(arguments[0]);
@@ -70,8 +70,6 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
                   {shared.settings.script_time, shared.settings.script_bytes_max()}};
   if (auto error = take_keys(arguments, &call)) return {.reply = *error};
   const std::set<std::string> declared(call.keys.begin(), call.keys.end());
-  if (declared.size() > 1 && !has_transactions)
-    return {.reply = needs_transactions_error("CROSSSLOT a script may use only one key")};
   const Reply hash = name.starts_with("evalsha") ? Reply::bulk(lower_case(arguments[1]))
                                                  : load_script(arguments[1], shared);
   if (hash.is_error()) return {.reply = hash};
@@ -90,7 +88,7 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_tr
     *spent += link.processor_time() - used_before;
     return reply;
   };
-  const bool may_use_others = has_transactions && may_use_undeclared_keys(arguments, shared);
+  const bool may_use_others = may_use_keys && may_use_undeclared_keys(arguments, shared);
   JobPart part;
   if (declared.empty() && !may_use_others) {
     KeySet none(shared.queues.empty_state({}), {});

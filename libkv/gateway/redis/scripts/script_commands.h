@@ -9,7 +9,7 @@ namespace kv::redis {
 
 /// For EVAL, EVALSHA and their _RO forms. A script that can use no key is run at once.
 /// `spent` adds up the time of one transaction's scripts, which is bounded.
-JobPart script_part(const Arguments& arguments, SharedState& shared, bool has_transactions,
+JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_use_keys,
                     const std::shared_ptr<Duration>& spent);
 
 /// Returns true for a call of a script, unless script_keys.h finds that it uses only declared keys.

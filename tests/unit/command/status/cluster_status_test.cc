@@ -334,8 +334,7 @@ TEST(ClusterStatus, WhoHoldsAPurgeUpIsNamed) {
   edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array());
   EXPECT_EQ(troubles(survey), Texts());
   edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array().append(3));
-  EXPECT_EQ(troubles(survey), Texts{"deleted and expired keys are not purged: member 3 is "
-                                    "away, or runs an older version"});
+  EXPECT_EQ(troubles(survey), Texts{"deleted and expired keys are not purged: member 3 is away"});
 }
 
 TEST(ClusterStatus, WhatADiskDoesNotGiveBackIsInTheReport) {

@@ -42,18 +42,13 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
       begins_a_line(missing_for_ready(survey), "member 3 listens, and refuses the cluster"));
 }
 
-TEST(Obstacles, AMemberThatCannotReadTheMapIsNamed) {
+TEST(Obstacles, AMemberWhoseReleaseIsTooOldIsNamed) {
   ClusterSurvey survey = sample_survey();
-  for (const size_t member : {1, 2}) {
-    daemon_of(survey, member, "gossip")->set("start_judged", true);
-    daemon_of(survey, member, "node")->set("copies_damaged", Report::array());
-    edit(survey.members[member - 1].cluster)->set("capabilities", 30);
-  }
-  EXPECT_TRUE(obstacles(survey).empty()) << "old and new members serve together";
-  edit(survey.members[0].cluster)
-      ->set("keyspaces", Report::array().append(Report::object().set("group_by", "/")));
-  ASSERT_EQ(obstacles(survey).size(), 1u);
-  EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a version before 0.3.0"));
+  edit(survey.members[2].cluster)->set("capabilities", 2046);
+  EXPECT_TRUE(obstacles(survey).empty()) << "the previous release serves beside this one";
+  edit(survey.members[2].cluster)->set("capabilities", 1022);
+  ASSERT_EQ(obstacles(survey).size(), 1U);
+  EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a release before 0.6.0"));
 }
 
 TEST(Obstacles, AFailedSyncNeedsARestart) {

@@ -47,6 +47,7 @@ struct Cluster {
                          .set("daemons", sample_daemons()));
     for (const Keyspace& keyspace : map.keyspaces) keyspaces.append(report_of(map, keyspace));
     Report view = Report::object().set("cluster", map.cluster.to_hex()).set("epoch", map.epoch);
+    view.set("capabilities", kOwnCapabilities);
     view.set("partitions", map.partitions()).set("voters", report_of_members(map.voters));
     view.set("members", std::move(members)).set("keyspaces", std::move(keyspaces));
     ClusterSurvey found{Report(view).set("placements", report_of_placements(map.placements)), {}};

@@ -192,10 +192,9 @@ TEST(Settled, IdleNamesFirstTheMemberThatAPurgeWaitsFor) {
   EXPECT_EQ(missing_for_idle(survey).at(0), "a purge waits for member 3");
 }
 
-TEST(Settled, ADaemonThatDoesNotAnswerIsNotTakenForAnOlderOne) {
+TEST(Settled, IdleNamesADaemonThatDoesNotAnswer) {
   ClusterSurvey survey = sample_survey();
   edit(survey.members[1].status)->set("node", Report::object().set("error", "unavailable"));
-  EXPECT_TRUE(check_reports_pending_work(survey));
   EXPECT_EQ(missing_for_idle(survey).at(0), "member 2's kv-node does not answer");
 }
 

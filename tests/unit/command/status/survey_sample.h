@@ -55,6 +55,7 @@ inline Report sample_cluster() {
                        .set("first_slots", 1));
   return Report::object()
       .set("cluster", "c0ffee")
+      .set("capabilities", kOwnCapabilities)
       .set("epoch", 4)
       .set("partitions", 2)
       .set("voters", Report::array().append(1).append(2).append(3))
@@ -72,7 +73,8 @@ inline Report sample_ring() {
   return sample_cluster()
       .set("placements", Report::array().append(std::move(placement)))
       .set("keyspaces",
-           Report::array().append(Report::object().set("name", "default").set("n", 3)));
+           Report::array().append(
+               Report::object().set("name", "default").set("n", 3).set("placement", 1)));
 }
 
 inline Report sample_status() {

@@ -152,22 +152,5 @@ TEST_F(WaitTest, AChangeOfTheMapBetweenTwoIdleSurveysMayHaveBeenAPurge) {
   EXPECT_EQ(surveys, 3);
 }
 
-TEST_F(WaitTest, AnOlderMemberEndsTheWaitForIdleAtOnce) {
-  const auto with_older_node = [](int) -> Result<ClusterSurvey> {
-    ClusterSurvey survey = sample_survey();
-    edit(survey.members[1].status)->set("node", Report::object().set("epoch", 4));
-    return survey;
-  };
-  goal = WaitGoal::idle;
-  const Waited waited = wait(60s, with_older_node);
-  EXPECT_EQ(surveys, 1);
-  EXPECT_TRUE(waited.hopeless);
-  EXPECT_EQ(waited.missing,
-            Texts({"member 2's kv-node runs an older version, which does not report "
-                   "its background work: upgrade it, or use --settled"}));
-  goal = WaitGoal::settled;
-  EXPECT_EQ(wait(60s, with_older_node).missing, Texts());
-}
-
 }  // namespace
 }  // namespace kv

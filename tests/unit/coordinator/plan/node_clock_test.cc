@@ -41,12 +41,5 @@ TEST(NodeClock, AnotherRunBeginsAnew) {
       << "before its process began";
 }
 
-TEST(NodeClock, ANodeOfTheFirstReleaseTellsNone) {
-  NodeClock clock;
-  clock.hear({}, kHeardAt);
-  EXPECT_TRUE(clock.is_known());
-  EXPECT_EQ(clock.moment(kHeardAt + 1s, kHeardAt), msg::NodeTime{});
-}
-
 }  // namespace
 }  // namespace kv

@@ -185,18 +185,6 @@ TEST_F(PutMachineTest, AMintNamesUntilWhenItMayBeMadeByTheNodesClock) {
   EXPECT_GE(find.begun.at, 1s - 1ms);
 }
 
-// It does not know the question.
-TEST_F(PutMachineTest, ANodeOfTheFirstReleaseIsNotAskedForThePut) {
-  routing_.hear_clock(2, {}, at_.now);
-  begin();
-  at_.now = *actions_.wake_at;
-  machine_->on_tick(at_, &next());
-  std::vector<MemberNumber> asked;
-  for (const ToNode& request : actions_.to_nodes)
-    if (std::holds_alternative<msg::FindPut>(request.message)) asked.push_back(request.to);
-  EXPECT_EQ(asked, (std::vector<MemberNumber>{1, 3}));
-}
-
 // The client's coordinator died with the kv-node beside it, a moment after it was sent the put.
 TEST_F(PutMachineTest, WhoHasGoneIsNotWaitedForWhereHintsCount) {
   put_.try_number = 1;

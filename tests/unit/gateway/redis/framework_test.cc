@@ -92,7 +92,7 @@ class FrameworkTest : public KeyTransactionTest {
     for (int i = 0; i < 200; ++i) run("ping");
   }
 
-  DatabaseFacts facts_{.has_large_transactions = true};
+  DatabaseFacts facts_;
   uint64_t connections_ = 1;
 };
 
@@ -134,10 +134,6 @@ TEST_F(FrameworkTest, AnMsetThatCannotBeAtomicStillWorksAndIsCounted) {
   EXPECT_EQ(run_long("mset" + entry_names(1025, " v")), "+OK");
   EXPECT_EQ(cluster_.values.size(), 1025U);
   EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
-  shared_.has_transactions = [](const std::string&) { return false; };
-  EXPECT_EQ(run("mset a 1 b 2\nmset a 3"), "+OK +OK");
-  EXPECT_EQ(shared_.counters.not_atomic_without_transactions, 1U);
-  shared_.has_transactions = [](const std::string&) { return true; };
   settings_.has_atomic_multi = false;
   EXPECT_EQ(run("mset a 1 b 2"), "+OK");
   EXPECT_EQ(shared_.queues.counters().transactions, 0U);
@@ -213,8 +209,6 @@ TEST_F(FrameworkTest, AScriptListsKeysAndSeesItsOwnWrites) {
             "*4 entry:1 entry:3 entry:set entry:new");
   EXPECT_EQ(run("eval \"return redis.call('scan', 0, 'type', 'set')\" 1 other"),
             "*2 0 *1 entry:set");
-  shared_.has_transactions = [](const std::string&) { return false; };
-  EXPECT_EQ(run("eval \"return redis.call('keys', '*')\" 0"), "-LIMIT");
 }
 
 TEST_F(FrameworkTest, AScriptsCursorIsValidInTheNextCall) {

@@ -42,12 +42,6 @@ TEST_F(KeyTransactionTest, AScriptMayReadUndeclaredKeysInAnotherOrderEachTime) {
   EXPECT_EQ(client_->output(), ":60\r\n");
 }
 
-TEST_F(KeyTransactionTest, WithoutTransactionsAScriptThatFailsForAnotherKeyChangesNothing) {
-  shared_.has_transactions = [](const std::string&) { return false; };
-  EXPECT_EQ(run("eval \"redis.call('decr', KEYS[1]) redis.call('incr', 'to')\" 1 from"), "-LIMIT");
-  EXPECT_TRUE(cluster_.values.empty());
-}
-
 TEST_F(KeyTransactionTest, CommandsOnTheSameKeysShareOneCommit) {
   EXPECT_EQ(run("rpush a x y\nrpoplpush a b\nrpoplpush a b\nrpoplpush b a"), ":2 y x y");
   EXPECT_EQ(shared_.queues.counters().transactions, 1u);
@@ -166,21 +160,21 @@ TEST_F(KeyTransactionTest, AScriptMayNameAKeyByTheTimeAndByChance) {
 
 TEST_F(KeyTransactionTest, AScriptWithTooManyKeysChangesNothing) {
   const std::string script = "eval \"for i = 1, ARGV[1] + 0 do redis.call('incr', i) end\" 0 ";
-  EXPECT_EQ(run(script + "129"), "-LIMIT");
-  EXPECT_EQ(run("eval \"for i = 1, 129 do redis.pcall('incr', i) end\" 0"), "-LIMIT");
+  EXPECT_EQ(run(script + "1025"), "-LIMIT");
+  EXPECT_EQ(run("eval \"for i = 1, 1025 do redis.pcall('incr', i) end\" 0"), "-LIMIT");
   EXPECT_TRUE(cluster_.values.empty());
-  run(script + "128");
-  EXPECT_EQ(cluster_.values.size(), 128u);
+  run(script + "1024");
+  EXPECT_EQ(cluster_.values.size(), 1024U);
   EXPECT_EQ(run("eval \"for i = 9, 999 do if redis.call('get', i) then return i end end\" 0"),
             ":9");
 }
 
 TEST_F(KeyTransactionTest, KeysWhoseErrorsAScriptCatchesLeaveRoomForTheOthers) {
-  EXPECT_EQ(run("eval \"local done = 0 for i = 1, 500 do "
+  EXPECT_EQ(run("eval \"local done = 0 for i = 1, 1500 do "
                 "if pcall(redis.call, 'incr', i) then done = done + 1 end end "
                 "return redis.call('incrby', 'last', done)\" 0"),
-            ":127");
-  EXPECT_EQ(cluster_.values.size(), 128u);
+            ":1023");
+  EXPECT_EQ(cluster_.values.size(), 1024U);
 }
 
 TEST_F(KeyTransactionTest, TheKeysOfAWrongGuessCountTowardsNoLimit) {

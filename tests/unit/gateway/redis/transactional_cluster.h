@@ -115,7 +115,6 @@ class KeyTransactionTest : public ::testing::Test {
  protected:
   KeyTransactionTest() {
     shared_.check_keyspace = [](const std::string&) { return std::nullopt; };
-    shared_.has_transactions = [](const std::string&) { return true; };
   }
 
   void send(const std::string& lines) {

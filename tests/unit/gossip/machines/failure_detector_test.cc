@@ -99,14 +99,14 @@ TEST(FailureDetector, SuspectersOfOneRackAreNotIndependent) {
   Instant now{};
   table.on_map(map, now);
   for (const MemberNumber member : msg::Members{2, 3, 4, 5})
-    table.hear({member, 1, 1, 0, {}}, member, now);
+    table.hear({member, 1, 1, 0, {}, kOwnCapabilities}, member, now);
   const auto keep_alive = [&](uint64_t counter) {
     for (const MemberNumber member : msg::Members{3, 4, 5}) {
-      table.hear({member, 1, counter, 0, {}}, member, now);
+      table.hear({member, 1, counter, 0, {}, kOwnCapabilities}, member, now);
     }
   };
   const auto accuse = [&](MemberNumber suspecter) {
-    table.hear({2, 1, 1, 0, {{suspecter, 1, 1}}}, suspecter, now);
+    table.hear({2, 1, 1, 0, {{suspecter, 1, 1}}, kOwnCapabilities}, suspecter, now);
   };
   for (uint64_t i = 2; i < 100; ++i) {
     now += 250ms;
@@ -289,7 +289,8 @@ TEST_F(LoneDetectorTest, ADaemonOfItsOwnThatEndsIsNews) {
 
 TEST_F(LoneDetectorTest, AMemberMayServeUntilSomethingShowsThatItDoesNot) {
   const MapPointer map = shared(make_map(4, 3));
-  const auto may_serve_after = [&](const msg::HeartbeatRow& rumour, Duration silence) {
+  const auto may_serve_after = [&](msg::HeartbeatRow rumour, Duration silence) {
+    rumour.capabilities = kOwnCapabilities;
     FailureDetector detector(settings(), Random(1), map, now_);
     const uint64_t version = detector.liveness_version();
     GossipActions actions;
@@ -335,7 +336,7 @@ TEST_F(LoneDetectorTest, AMemberThatFallsSilentWhileItStartsIsGivenUp) {
     return View{shared(make_map(3, 3)), detector_.liveness()}.may_serve(2);
   };
   GossipActions actions;
-  detector_.on_heartbeats({2, 1, {{2, 1, 1, kIsUnheard, {}}}}, now_, actions);
+  detector_.on_heartbeats({2, 1, {{2, 1, 1, kIsUnheard, {}, kOwnCapabilities}}}, now_, actions);
   EXPECT_TRUE(may_serve());
   while (detector_.next_wake() < now_ + 4s) detector_.on_tick(detector_.next_wake(), actions);
   EXPECT_FALSE(may_serve());
@@ -344,7 +345,7 @@ TEST_F(LoneDetectorTest, AMemberThatFallsSilentWhileItStartsIsGivenUp) {
 // What it did not hear while it slept says nothing of the others.
 TEST_F(LoneDetectorTest, AfterAMinuteOfSleepItAccusesNobody) {
   GossipActions actions;
-  detector_.on_heartbeats({2, 1, {{2, 1, 1, 0, {}}}}, now_, actions);
+  detector_.on_heartbeats({2, 1, {{2, 1, 1, 0, {}, kOwnCapabilities}}}, now_, actions);
   detector_.on_tick(now_ + 60s, actions);
   EXPECT_EQ(detector_.liveness().at(2).liveness, Liveness::alive);
 }

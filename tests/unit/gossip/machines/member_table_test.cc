@@ -13,9 +13,11 @@ class MemberTableTest : public ::testing::Test {
  protected:
   MemberTableTest() { table_.on_map(make_map(5, 1, 2), now_); }
 
-  void hear(MemberNumber member) { table_.hear({member, 1, 1, 0, {}}, member, now_); }
+  void hear(MemberNumber member) {
+    table_.hear({member, 1, 1, 0, {}, kOwnCapabilities}, member, now_);
+  }
   void accuse(MemberNumber member, MemberNumber by) {
-    table_.hear({member, 1, 1, 0, {{by, 1, 1}}}, by, now_);
+    table_.hear({member, 1, 1, 0, {{by, 1, 1}}, kOwnCapabilities}, by, now_);
   }
   Liveness judged_after(Duration time, MemberNumber member) {
     now_ += time;

@@ -29,10 +29,19 @@ class StartRegistryTest : public ::testing::Test {
     uint64_t judged_start = 0;
     bool was_judged = false;
   };
+  /// The directory claims to continue every earlier start.
   msg::StartVoted show(const Shown& shown) {
     actions_.clear();
-    registry_->on_vote({++next_id_, 4, shown.incarnation, shown.start_number, shown.is_new,
-                        shown.run, shown.judged_start, shown.was_judged},
+    registry_->on_vote({++next_id_,
+                        4,
+                        shown.incarnation,
+                        shown.start_number,
+                        shown.is_new,
+                        shown.run,
+                        shown.judged_start,
+                        shown.was_judged,
+                        shown.start_number - 1,
+                        {shown.run}},
                        AskerId{9}, actions_);
     // What is recorded is durable before it is told.
     if (const auto* persist = std::get_if<Persist>(&actions_.front())) {
@@ -68,8 +77,9 @@ TEST_F(StartRegistryTest, ARolledBackDiskShowsANumberThatWasShownBefore) {
   vote(70, 3, false);
   EXPECT_FALSE(vote(70, 3, false));
   EXPECT_FALSE(vote(70, 2, false));
-  EXPECT_TRUE(vote(71, 3, true));
-  EXPECT_TRUE(vote(71, 4, false));
+  EXPECT_FALSE(vote(71, 3, true));
+  EXPECT_TRUE(vote(71, 4, true));
+  EXPECT_TRUE(vote(71, 5, false));
 }
 
 TEST_F(StartRegistryTest, ALateAnnouncementDoesNotBringAnOldIncarnationBack) {
@@ -94,25 +104,22 @@ TEST_F(StartRegistryTest, AProcessThatShowsItsStartAgainGetsTheSameAnswer) {
   EXPECT_TRUE(other.behind) << "two processes cannot have raised the number to the same one";
 }
 
-// The first yes takes the place of what told that the directory is behind; its answer may be lost.
 TEST_F(StartRegistryTest, AWipedDiskHearsThatItIsBehindHoweverOftenItAsksOrDraws) {
   show({70, 5, true, 900});
   for (const uint64_t incarnation : {71, 71, 72}) {
     const msg::StartVoted voted = show({incarnation, 1, true, 901});
-    EXPECT_TRUE(voted.yes);
+    EXPECT_FALSE(voted.yes);
     EXPECT_TRUE(voted.behind);
-    EXPECT_TRUE(voted.knew);
+    EXPECT_EQ(voted.latest, 5U);
   }
+  EXPECT_TRUE(show({72, 6, true, 902}).yes);
 }
 
-// It was killed before it could mark what it had lost, and its next start looks like any other.
-TEST_F(StartRegistryTest, AWipedDiskIsBehindUntilAProcessOfItLivedToHearIt) {
-  show({70, 5, true, 900});
-  EXPECT_TRUE(show({71, 1, true, 901, 0}).behind);
-  EXPECT_TRUE(show({72, 2, true, 902, 0}).behind);
-  EXPECT_TRUE(show({72, 3, false, 903, 0}).behind);
-  EXPECT_FALSE(show({72, 4, false, 904, 3}).behind);
-  EXPECT_FALSE(show({72, 5, false, 905, 3}).behind) << "there was nothing to hear";
+// Releases before 0.3.0 have stored such rows.
+TEST_F(StartRegistryTest, AStartThatIsRecordedAsBehindIsSoUntilAProcessHasHeardIt) {
+  registry_ = open({{4, 71, 1, {}, 901, true, true}});
+  EXPECT_TRUE(show({71, 2, false, 902, 0}).behind);
+  EXPECT_FALSE(show({71, 3, false, 903, 1}).behind);
 }
 
 TEST_F(StartRegistryTest, SaysWhetherItKnewTheMemberBeforeItsProcessAsked) {
@@ -174,11 +181,11 @@ TEST_F(StartRegistryTest, OneThatIsNoVoterAnyMoreForgets) {
 
 TEST_F(StartRegistryTest, WhatItRestoredStillHolds) {
   show({70, 8, true, 900});
-  show({71, 2, true, 901});
+  show({71, 9, true, 901});
   registry_ = open({*recorded_});
-  EXPECT_TRUE(show({71, 2, true, 901}).behind) << "asked again, as the voter was killed meanwhile";
-  EXPECT_FALSE(show({70, 9, true, 900}).yes) << "late";
-  EXPECT_TRUE(show({71, 3, false, 902, 2}).yes);
+  EXPECT_TRUE(show({72, 2, true, 903}).behind);
+  EXPECT_FALSE(show({70, 10, true, 900}).yes) << "late";
+  EXPECT_TRUE(show({71, 10, false, 902, 9}).yes);
 }
 
 // Kept within a bound, the latest are those whose announcements may still be under way.
@@ -188,18 +195,9 @@ TEST_F(StartRegistryTest, OfManyReplacedIncarnationsTheLatestAreRemembered) {
   for (const uint64_t late : {112, 115, 119}) EXPECT_FALSE(vote(late, 30, true)) << late;
 }
 
-// Without a run of its own a process cannot be told from the one before it.
-TEST_F(StartRegistryTest, TwoStartsWithoutARunAreNotOneProcess) {
-  EXPECT_TRUE(show({70, 1, true, 0}).yes);
-  EXPECT_TRUE(show({70, 2, false, 0}).yes);
-  const msg::StartVoted again = show({70, 2, false, 0});
-  EXPECT_FALSE(again.yes);
-  EXPECT_TRUE(again.behind);
-}
-
 TEST_F(StartRegistryTest, OneThatIsNotInTheMapIsNotRecorded) {
   actions_.clear();
-  registry_->on_vote({1, 9, 70, 1, true, 900}, AskerId{9}, actions_);
+  registry_->on_vote({1, 9, 70, 1, true, 900, 0, false, 0, {900}}, AskerId{9}, actions_);
   ASSERT_EQ(actions_.size(), 1u);
   EXPECT_FALSE(std::get<msg::StartVoted>(std::get<ReplyTo>(actions_[0]).message).yes);
 }

@@ -127,16 +127,11 @@ class TableCopyTest : public ::testing::Test {
       if (auto* write = std::get_if<msg::CopyWrite>(&message)) {
         if (before_write && !before_write(writes++, *write)) return machine.records_moved();
         machine.on(to.ask(*write), {}, &actions);
-      } else if (const auto* read = std::get_if<msg::CopyRead>(&message)) {
-        EXPECT_NE(to.number, old_member);
-        msg::CopyPage page = to.ask(*read);
+      } else {
+        msg::CopyPage page = to.ask(std::get<msg::CopyRead>(message));
         if (are_sources_busy && ++reads % 2 == 1) page.answer = Answer::busy;
         machine.on(page, {}, &actions);
         if (page.answer == Answer::busy) machine.on_tick(Instant() + 1s, &actions);
-      } else {
-        msg::TreeLeavesTold told = to.ask(std::get<msg::TreeLeaves>(message));
-        told.copies_tables = to.number != old_member;
-        machine.on(told, {}, &actions);
       }
     }
     EXPECT_TRUE(machine.has_ended());
@@ -144,7 +139,6 @@ class TableCopyTest : public ::testing::Test {
   }
 
   std::deque<CopyMember> members;
-  MemberNumber old_member = 0;
   bool are_sources_busy = false;
 };
 
@@ -280,11 +274,6 @@ TEST_F(CpTableCopyTest, CopiesOnlyWhatAMajorityHoldsUnderOneBallot) {
 TEST_F(CpTableCopyTest, AReplicaThatMayHaveLostDataHasNoVote) {
   members[2].replica->begin_in_doubt(true);
   EXPECT_EQ(copied(), std::vector{keys[0]});
-}
-
-TEST_F(CpTableCopyTest, AMemberOfAnEarlierVersionIsNotAskedForPages) {
-  old_member = 2;
-  EXPECT_EQ(copied(), std::vector{keys[1]});
 }
 
 TEST(CopyPaceTest, FollowsTheWaitsOfClients) {

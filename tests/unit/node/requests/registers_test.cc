@@ -55,7 +55,6 @@ class IntentsTest : public RegistersTest {
   void SetUp() override { open(1, map_with_transactions()); }
   static MapPointer map_with_transactions() {
     ClusterMap map = make_map();
-    map.keyspaces.back().transactions = TransactionMode::on;
     return share(map);
   }
   /// Returns an accept of the tombstone of time 20, with an intent.

@@ -89,7 +89,9 @@ class LeavesTest : public ReplicaTest {
         engine->iterated.begin(), engine->iterated.end(), [](const std::string& from) {
           const auto held = partition_of_key(from);
           const bool is_own = !from.empty() && static_cast<Space>(from.front()) == Space::own;
-          return is_own && held && held->partition < 1u << kPartitionBits;
+          // A start reads the cp keyspace in any case, to find its intents.
+          return is_own && held && held->partition < 1U << kPartitionBits &&
+                 from != keyspace_range(Space::own, *held, kCpKeyspace).from;
         });
   }
 };
@@ -548,7 +550,7 @@ TEST_F(LeavesTest, ShortNodesAreThoseOfTheTree) {
   request.salt = 3;
   replica->on({1}, request);
   EXPECT_TRUE(answers.last<msg::TreeLeavesTold>().leaves.empty());
-  shorten(&nodes, 3);
+  for (auto& [place, hash] : nodes) hash = short_hash(hash, 3);
   EXPECT_EQ(decode_short_nodes({0}, answers.last<msg::TreeLeavesTold>().short_nodes), nodes);
 
   request.level = 0;
@@ -564,7 +566,7 @@ TEST_F(LeavesTest, ShortNodesAreThoseOfTheTree) {
   for (const auto& [leaf, hash] : nodes) request.leaves.push_back(leaf);
   request.leaves.insert(request.leaves.end(), {empty, ~uint32_t{0}});
   replica->on({1}, request);
-  shorten(&nodes, 3);
+  for (auto& [place, hash] : nodes) hash = short_hash(hash, 3);
   const std::string told = answers.last<msg::TreeLeavesTold>().short_nodes;
   EXPECT_EQ(decode_short_leaves(request.leaves, told), nodes);
   EXPECT_EQ(decode_short_leaves(request.leaves, told + "x"), std::nullopt);

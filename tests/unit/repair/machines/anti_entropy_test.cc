@@ -8,6 +8,7 @@
 
 #include "libkv/protocol/first_map.h"
 #include "libkv/repair/machines/partition_exchange.h"
+#include "tests/unit/repair/machines/told_leaves.h"
 
 namespace kv {
 namespace {
@@ -147,10 +148,7 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
           roots.roots = {{world.partition(), hash, false}};
           machine.on_roots(roots, now, &actions);
         } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
-          msg::TreeLeavesTold leaves;
-          leaves.id = nodes->id;
-          leaves.leaves = {{3, hash}};
-          machine.on_leaves(leaves, now, &actions);
+          machine.on_leaves(told_leaves(*nodes, TreeNodes{{3, hash}}), now, &actions);
         }
       }
     }
@@ -341,11 +339,8 @@ RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
         told.id = list->id;
         machine.on_owed(told, now, &actions);
       } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
-        msg::TreeLeavesTold leaves;
-        leaves.id = nodes->id;
+        msg::TreeLeavesTold leaves = told_leaves(*nodes, TreeNodes{{1, send.to}});
         leaves.answer = is_damaged && send.to == self ? Answer::corrupt : Answer::ok;
-        leaves.leaves = {{1, send.to}};
-        leaves.streams = true;
         machine.on_leaves(leaves, now, &actions);
       } else if (const auto* page = std::get_if<msg::LeafKeys>(&send.message)) {
         msg::LeafKeysTold keys;
@@ -432,10 +427,7 @@ TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
           machine.on_roots({ask.id, Answer::ok, 1, {{world.partition(), to, false}}}, now,
                            &actions);
         for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
-          msg::TreeLeavesTold leaves;
-          leaves.id = ask.id;
-          leaves.leaves = {{1, to}};
-          machine.on_leaves(leaves, now, &actions);
+          machine.on_leaves(told_leaves(ask, TreeNodes{{1, to}}), now, &actions);
         }
       }
     }
@@ -763,11 +755,9 @@ RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
       const std::vector<msg::Gap>& own = gaps[send.to];
       const bool is_damaged = std::ranges::any_of(own, &msg::Gap::is_damaged);
       if (const auto* ask = std::get_if<msg::TreeLeaves>(&send.message)) {
-        msg::TreeLeavesTold leaves;
-        leaves.id = ask->id;
+        msg::TreeLeavesTold leaves = told_leaves(*ask, TreeNodes());
         leaves.answer = is_damaged ? Answer::corrupt : Answer::ok;
         leaves.refilling = !own.empty() && !is_damaged;
-        leaves.streams = true;
         machine.on_leaves(leaves, now, &actions);
       } else if (const auto* list = std::get_if<msg::LeafKeys>(&send.message)) {
         msg::LeafKeysTold keys;

@@ -13,6 +13,7 @@
 #include "libkv/model/merkle_tree.h"
 #include "libkv/model/short_nodes.h"
 #include "libkv/repair/machines/pace.h"
+#include "tests/unit/repair/machines/told_leaves.h"
 
 namespace kv {
 namespace {
@@ -68,7 +69,6 @@ class TwoCopies {
   MemberNumber unreachable = 0;
   std::vector<Round> merged_rounds;
   size_t merges_refused = 0;  ///< So many of the next.
-  bool peer_is_old = false;   ///< It lists all keys.
   size_t values_told = 0;     ///< By the peer.
   size_t keys_told = 0;       ///< The same.
   /// If set, an answer has room for one record. This returns its place among those asked for.
@@ -84,7 +84,7 @@ class TwoCopies {
   void answer(MemberNumber at, const msg::LeafKeys& ask) {
     msg::LeafKeysTold told;
     told.id = ask.id;
-    told.compared = !ask.held.empty() && !(at == 2 && peer_is_old);
+    told.compared = !ask.held.empty();
     std::vector<uint64_t> here;
     for (auto it = copy(at).upper_bound(ask.after); it != copy(at).end(); ++it) {
       if (told.compared && !ask.last.empty() && it->first > ask.last) break;
@@ -156,7 +156,6 @@ TEST(PartitionExchange, MakesCopiesEqualWhateverIsMissingWhere) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     Random random(seed);
     TwoCopies world;
-    world.peer_is_old = seed % 4 == 0;
     for (char key = 'a'; key <= 'p'; ++key) {
       for (const MemberNumber member : msg::Members{1, 2}) {
         if (random.chance(0.4)) world.copy(member)[{key}] = record_of(member, 1);
@@ -251,8 +250,8 @@ Record linearizable(uint64_t time) {
 }
 
 /// Answers questions about nodes from whole trees; how many nodes were told in all.
-size_t nodes_told(const MerkleTree (&trees)[2], bool peer_is_old, bool shortens,
-                  std::vector<uint32_t>* leaves, std::vector<uint32_t> suspected = {}) {
+size_t nodes_told(const MerkleTree (&trees)[2], bool shortens, std::vector<uint32_t>* leaves,
+                  std::vector<uint32_t> suspected = {}) {
   RepairActions actions;
   RepairRequestIds ids{1};
   PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
@@ -268,23 +267,9 @@ size_t nodes_told(const MerkleTree (&trees)[2], bool peer_is_old, bool shortens,
       break;
     }
     const auto& ask = std::get<msg::TreeLeaves>(asked.message);
-    const MerkleTree& tree = trees[asked.to - 1u];
-    msg::TreeLeavesTold told;
-    told.id = ask.id;
-    if (!ask.leaves.empty() && !(peer_is_old && asked.to == 2)) {
-      told.short_nodes = encode_short_leaves(ask.leaves, tree, ask.salt);
-      told_in_all += ask.leaves.size();
-    } else if (ask.level == 0 || (peer_is_old && asked.to == 2)) {
-      told.leaves = tree.leaves();
-    } else {
-      const unsigned level = std::min<unsigned>(ask.level, tree.depth());
-      told.leaves = tree.children(level, ask.within);
-      told.level = level == tree.depth() ? 0 : ask.level;
-    }
-    told_in_all += told.leaves.size();
+    const msg::TreeLeavesTold told = told_leaves(ask, trees[asked.to - 1U]);
+    told_in_all += told.leaves.size() + told.short_nodes.size() / sizeof(uint32_t);
     EXPECT_EQ(ask.salt != 0, shortens && (ask.level != 0 || !ask.leaves.empty()));
-    if (ask.salt != 0 && ask.level != 0 && !(peer_is_old && asked.to == 2))
-      told.short_nodes = encode_short_nodes(ask.within, std::exchange(told.leaves, {}), ask.salt);
     exchange.on_leaves(told, Instant(), &actions);
   }
   return told_in_all;
@@ -299,30 +284,23 @@ TEST(PartitionExchange, OnlyTheWayToWhatDiffersIsTold) {
     for (MerkleTree& tree : trees) tree.add(leaf, hash);
   }
   std::vector<uint32_t> leaves;
-  nodes_told(trees, false, false, &leaves);
+  nodes_told(trees, false, &leaves);
   EXPECT_TRUE(leaves.empty());
   trees[1].add(777, 5);
   trees[0].add(9'000, 5);
   const std::vector<uint32_t> both = {777, 9'000};
   for (const bool shortens : {false, true}) {
-    const size_t told = nodes_told(trees, false, shortens, &leaves);
+    const size_t told = nodes_told(trees, shortens, &leaves);
     EXPECT_EQ(std::exchange(leaves, {}), both);
     EXPECT_LE(told, 2u * 2 * MerkleTree::kChildren * trees[0].depth());
-    EXPECT_GT(nodes_told(trees, true, shortens, &leaves), 10'000u)
-        << "one of the first release tells all";
-    EXPECT_EQ(std::exchange(leaves, {}), both);
   }
-  for (const bool peer_is_old : {false, true}) {
-    const size_t told = nodes_told(trees, peer_is_old, true, &leaves, {5, 9'000});
-    if (!peer_is_old) {
-      EXPECT_EQ(told, 4u) << "the way to leaves that differed before is known";
-    }
-    EXPECT_EQ(std::exchange(leaves, {}), std::vector<uint32_t>{9'000});
-  }
+  EXPECT_EQ(nodes_told(trees, true, &leaves, {5, 9'000}), 4U)
+      << "the way to leaves that differed before is known";
+  EXPECT_EQ(leaves, std::vector<uint32_t>{9'000});
 }
 
 /// The member that a stream fills, given the keys of the members 1 and 2; 0 if none begins.
-MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys, bool peer_streams = true) {
+MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys) {
   RepairActions actions;
   RepairRequestIds ids{1};
   PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
@@ -332,7 +310,6 @@ MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys, bool peer_str
     told.id = std::get<msg::TreeLeaves>(asked.message).id;
     told.level = 1;
     told.leaves = {{0, asked.to}};
-    told.streams = asked.to == 1 || peer_streams;
     told.keys = asked.to == 1 ? own_keys : peers_keys;
     exchange.on_leaves(told, Instant(), &actions);
   }
@@ -345,7 +322,6 @@ TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsAStream) {
   EXPECT_EQ(streamed_into(1000, 500), 0);
   EXPECT_EQ(streamed_into(0, 100), 0);
   EXPECT_EQ(streamed_into(99'000, 100'000), 0);
-  EXPECT_EQ(streamed_into(0, 1000, false), 0);
 }
 
 TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {
@@ -376,9 +352,9 @@ TEST(PartitionExchange, OnlyLeavesThatDifferedAtAnEarlierLookAreListed) {
     tell_what_to_do(exchange);
     exchange.start(&actions);
     for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
-      msg::TreeLeavesTold told;
-      told.id = std::get<msg::TreeLeaves>(send.message).id;
-      told.leaves = send.to == 1 ? mine : theirs;
+      msg::TreeLeaves ask = std::get<msg::TreeLeaves>(send.message);
+      ask.level = 0;
+      const msg::TreeLeavesTold told = told_leaves(ask, send.to == 1 ? mine : theirs);
       exchange.on_leaves(told, Instant(), &actions);
     }
     std::vector<uint32_t> leaves;

@@ -309,15 +309,15 @@ TEST_F(PurgerTest, AMemberThatIsDownHoldsItUp) {
 
 // A kv-node of the first release passes the question over. Its member would lose the rounds,
 // wherever it is listed.
-TEST_F(PurgerTest, AMemberThatIsUpAndSilentHoldsItUp) {
+TEST_F(PurgerTest, ASilentMemberOfOtherRowsDoesNotHoldItUp) {
   for (const MemberNumber slot : slots_) dead_[slot] = {key("a")};
   silent_ = map_.row(kPartition)->fallbacks.at(0);
   for (PartitionRow& row : map_.placements[0].table) row.fallbacks.clear();
   look();
   pass(10s);
   pass(30s);
-  EXPECT_TRUE(reasons_.empty());
-  EXPECT_EQ(waits_for(), std::set<MemberNumber>{silent_});
+  EXPECT_FALSE(reasons_.empty());
+  EXPECT_TRUE(waits_for().empty());
 }
 
 // Else a record that was made in the new round, deleted and purged could come back by a late merge.
@@ -465,17 +465,6 @@ TEST_F(PurgerTest, WithoutAReplicaOnlyValuesAreStrippedAndWithoutAMajorityNothin
   EXPECT_TRUE(stripped_.empty());
   EXPECT_TRUE(dropped_.empty());
   EXPECT_TRUE(reasons_.empty());
-}
-
-TEST_F(PurgerTest, IfAnOlderMemberRefusesAPurgeOfCpRecordsNoneIsDropped) {
-  kill_keys_of_both_kinds();
-  refuses_cp_ = true;
-  stop_node(map_.row(kPartition)->fallbacks.at(0));
-  look();
-  for (int i = 0; i < 5; ++i) pass(10s);
-  EXPECT_TRUE(dropped_.empty());
-  EXPECT_EQ(reasons_.size(), 2U) << "it is not tried again at once";
-  EXPECT_GT(stripped_[slots_[0]].size(), 1U);
 }
 
 // A replica with a full disk refuses the hints for it, so they would keep its disk full for ever.

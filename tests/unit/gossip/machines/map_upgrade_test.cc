@@ -1,0 +1,63 @@
+#include "libkv/gossip/machines/map_upgrade.h"
+
+#include <gtest/gtest.h>
+
+#include "libkv/codec/map_codec.h"
+#include "tests/unit/ring/moving_maps.h"
+
+namespace kv {
+namespace {
+
+class MapUpgradeTest : public ::testing::Test {
+ protected:
+  static constexpr uint8_t kAllDaemons = 15;
+
+  MapUpgradeTest() {
+    held_.release = kOldestServedRelease;
+    for (const MemberInfo& member : held_.members)
+      members_[member.number] = {Liveness::alive, kAllDaemons, kOwnRelease};
+  }
+
+  /// Agrees on the upgrade, if there is one, and returns the map's release.
+  Release agree() {
+    held_ = decode_map(encode_map(upgraded_map(held_, members_).value_or(held_))).value();
+    EXPECT_FALSE(upgraded_map(held_, members_));
+    return held_.release;
+  }
+
+  ClusterMap held_ = map_with(4, {.n = 3});
+  std::map<MemberNumber, MemberLiveness> members_;
+};
+
+TEST_F(MapUpgradeTest, TheReleaseRisesOnceAllMembersWereSeenToRunIt) {
+  members_[4] = {};
+  EXPECT_EQ(agree(), kOldestServedRelease) << "it was never heard";
+  members_[4] = {Liveness::alive, kAllDaemons, kOldestServedRelease};
+  EXPECT_EQ(agree(), kOldestServedRelease);
+  members_[4] = {Liveness::alive, 1U << static_cast<int>(DaemonKind::gossip), kOwnRelease};
+  EXPECT_EQ(agree(), kOldestServedRelease) << "its other daemons were not heard";
+  members_[4] = {Liveness::down, kAllDaemons, kOwnRelease};
+  EXPECT_EQ(agree(), kOwnRelease);
+}
+
+TEST_F(MapUpgradeTest, OnlyADowngradeLowersIt) {
+  EXPECT_EQ(agree(), kOwnRelease);
+  members_[4] = {};
+  EXPECT_EQ(agree(), kOwnRelease);
+  members_[4] = {Liveness::alive, kAllDaemons, kOldestServedRelease};
+  EXPECT_EQ(agree(), kOldestServedRelease);
+  held_ = *with_state(held_, 4, MemberState::dead);
+  EXPECT_EQ(agree(), kOwnRelease);
+}
+
+TEST_F(MapUpgradeTest, OneNewMemberGivesEveryCpKeyspaceTransactions) {
+  members_[2].release = members_[3].release = members_[4].release = kOldestServedRelease;
+  held_ = *with_keyspace(held_, {.name = "cp", .kind = KeyspaceKind::cp});
+  held_.keyspaces.back().old_transaction_flags = 0;
+  EXPECT_FALSE(held_.may_have_intents());
+  EXPECT_EQ(agree(), kOldestServedRelease);
+  EXPECT_TRUE(held_.keyspaces.back().has_transactions());
+}
+
+}  // namespace
+}  // namespace kv
