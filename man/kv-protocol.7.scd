@@ -586,7 +586,7 @@ The other verbs need the role _admin_:
 	once the voters have agreed, or _unknown_ if they time out.
 
 *map*
-	Returns the encoded cluster map in _map_.
+	Returns the encoded cluster map in _map_, and the coordinator's _member_ and _capabilities_.
 
 *propose*
 	Proposes _map_ as the next cluster map. _capabilities_ must have at least bits 1 to 10 (2046), or the answer is _invalid_.
@@ -753,7 +753,7 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
                   {, capabilities u64}] {, clock time, cluster_time time}
  97 MapPull       have u64
  98 MapPush       map
- 99 Prepare       id, epoch, ballot, cluster hash
+ 99 Prepare       id, epoch, ballot, cluster hash {, capabilities}
 100 Promise       id, voter u16, store_id u64, promised bool, ballot, accepted_ballot ballot,
                   accepted map, decided map
 101 Accept        id, epoch, ballot, map
@@ -781,7 +781,7 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 _daemon_ is 0 for kv-node, 1 for kv-gossip, 2 for kv-coordinator and 3 for kv-repair. _daemons\_up_ has those bits, plus bit 4 for
 a full disk, and bit 5 if kv.toml differs from the map. Bit 6 is set for up to 1.2 seconds while a kv-gossip that has just started
 waits for its kv-node. In *ViewTold*, it also marks a member that is suspect only because this kv-gossip has not heard from it yet.
-Bit 7 in a view marks a member that is too old. The _capabilities_ of a heartbeat's row are those of the member's oldest daemon,
+The _capabilities_ of a heartbeat's row are those of the member's oldest daemon,
 and _release_ is that daemon's minor number, or 0 if it is not known.
 _liveness_ is 0 for alive, 1 for suspect and 2 for down.
 

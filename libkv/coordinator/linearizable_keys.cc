@@ -63,8 +63,10 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
                                    " has no transactions: use one made with kv-keyspace create "
                                    "NAME --kind cp");
   if (!keyspace.has_transactions())
-    return no(Answer::unavailable, "the voters have not turned on transactions in keyspace " +
-                                       keyspace.name + " yet: see kv-status");
+    return no(Answer::unavailable,
+              "keyspace " + keyspace.name +
+                  " gets transactions once a kv-gossip of this release has reached the voters: "
+                  "restart this member's kv-gossip, or see kv-status");
   if (const Status valid = check_transaction(request, value_bytes_max); !valid)
     return no(Answer::invalid, valid.error().what);
   if (writes(request) && keyspace.is_read_only)

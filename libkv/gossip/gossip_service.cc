@@ -37,7 +37,7 @@ Result<std::unique_ptr<GossipService>> GossipService::open(Environment& environm
                                                            const MemberInfo& self,
                                                            const GossipSettings& settings) {
   GossipStore store(directory.meta());
-  KV_ASSIGN(GossipStore::Contents contents, store.open(environment.entropy()));
+  KV_ASSIGN(GossipStore::Contents contents, store.open(environment.entropy(), self.number));
   if (contents.map) KV_TRY(directory.bind(contents.map->cluster));
   const Instant now = environment.clock.now();
   GossipActions actions;
@@ -118,7 +118,7 @@ struct GossipService::Receiver {
   }
   void on(msg::Prepare&& prepare) {
     service.set_abstention(false);
-    if (!service.may_lead(prepare.ballot.member)) service.voter_.abstain(true);
+    if (!service.may_lead(prepare)) service.voter_.abstain(true);
     service.voter_.on_prepare(prepare, asker(), actions);
     done();
   }
@@ -325,9 +325,10 @@ void GossipService::set_abstention(bool is_own_proposal) {
 }
 
 /// A member that is too old would drop fields of the map, so it must first have shown its release.
-bool GossipService::may_lead(MemberNumber member) const {
-  const MemberRow* row = detector_.table().find(member);
-  return row == nullptr || row->release() >= kOldestServedRelease;
+bool GossipService::may_lead(const msg::Prepare& prepare) const {
+  const MemberRow* row = detector_.table().find(prepare.ballot.member);
+  return row == nullptr || row->release() >= kOldestServedRelease ||
+         !is_too_old(release_of(prepare.capabilities));
 }
 
 /// The other daemons, and members that kv-recover has not seen, take only a map of a newer epoch.

@@ -98,7 +98,7 @@ class GossipService final : public LoopHandler {
   void send(const Send& send, Instant now, GossipActions& more);
   void transmit(Addressee to, const GossipMessage& message, Instant now);
   void set_abstention(bool is_own_proposal);
-  bool may_lead(MemberNumber member) const;
+  bool may_lead(const msg::Prepare& prepare) const;
   void upgrade_map(Instant now, GossipActions& actions);
   void stop_voting();
   void name_own_store(Instant now, GossipActions& actions);

@@ -115,7 +115,7 @@ Status GossipStore::read_starts(DaemonKind daemon, std::vector<StartRow>* starts
   return {};
 }
 
-Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
+Result<GossipStore::Contents> GossipStore::open(uint64_t start_name, MemberNumber self) {
   Contents contents;
   KV_ASSIGN(contents.start_number, read_start_number());
   KV_ASSIGN(contents.map, read_map());
@@ -124,7 +124,15 @@ Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
   KV_TRY(read_starts(DaemonKind::gossip, &contents.starts));
   KV_ASSIGN(contents.lineage, begin_start(meta_, {}, start_name));
   ++contents.start_number;
-  KV_TRY(commit(Persist{OwnStartRow{contents.start_number}}, WallTime{}));
+  MetaTransaction transaction;
+  KV_TRY(add(Persist{OwnStartRow{contents.start_number}}, WallTime{}, &transaction));
+  // Without this row, a kv-gossip that goes back to 0.6.0 would at first announce an older release.
+  MsgpackWriter own;
+  own.array(2);
+  own.unsigned_integer(self);
+  own.unsigned_integer(kBitsOfRelease6);
+  transaction.put(kTable, "capabilities", own.take());
+  KV_TRY(meta_.commit(transaction));
   return contents;
 }
 

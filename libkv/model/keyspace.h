@@ -50,7 +50,10 @@ struct Keyspace {
   /// the full size (map_codec.h). Its members still obey them, until a kv-gossip replaces the map.
   std::optional<uint8_t> old_transaction_flags = {};
 
-  bool has_transactions() const { return kind == KeyspaceKind::cp && !old_transaction_flags; }
+  /// The flag 16 alone suffices, because 0.6.0 takes intents of any size from other members.
+  bool has_transactions() const {
+    return kind == KeyspaceKind::cp && old_transaction_flags.value_or(16) == 16;
+  }
   bool may_have_intents() const { return kind == KeyspaceKind::cp && old_transaction_flags != 0; }
   bool has_guard() const { return is_read_only || is_protected; }
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }

@@ -20,7 +20,7 @@ std::optional<msg::Hello> EndpointCheck::on_tick(Instant now) {
 
 bool EndpointCheck::on_answer(const msg::HelloDone& answer, Instant now) {
   if (answer.id != probe_id()) return false;
-  if (answer.member != self_) return true;  // Another member, of a version that reads no envelope.
+  if (answer.member != self_) return true;
   answered_ = answer.process == process_ ? Answered::itself : Answered::rival;
   answered_at_ = now;
   if (answered_ == Answered::itself) next_probe_ = now + kConfirmedInterval;

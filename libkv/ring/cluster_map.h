@@ -152,7 +152,8 @@ struct ClusterMap {
   std::vector<uint64_t> revoked_keys = {};
   static constexpr size_t kRevokedKeysMax = 1024;
   /// All members have been seen to run at least this release (gossip/machines/map_upgrade.h). A
-  /// feature that the previous release would misread must wait for it.
+  /// feature that the previous release would misread must wait for it. While such a
+  /// feature is in use, it must also keep this from falling, and older members from joining.
   Release release = kOwnRelease;
 
   uint32_t partitions() const { return 1u << partition_bits; }

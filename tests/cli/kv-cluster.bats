@@ -56,7 +56,7 @@ PROGRAM
   kv-cluster up 2 --partitions 16
   local d=$KV_CLUSTER_DIR
   assert_equal "$(cat init-arguments)" \
-    "--member 1=ipc://$d/member-1/gossip --member 2=ipc://$d/member-2/gossip --partitions 16"
+    "--if-absent --member 1=ipc://$d/member-1/gossip --member 2=ipc://$d/member-2/gossip --partitions 16"
   kv-cluster down
   kv-cluster up 2 --partitions 16
   assert_equal "$(wc -l <init-arguments)" 1

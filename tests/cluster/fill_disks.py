@@ -18,6 +18,7 @@ import sys
 import threading
 
 counts = collections.Counter()
+unknown_pages = set()  # Such a put may take effect after the delete.
 is_over = threading.Event()
 
 
@@ -91,7 +92,9 @@ def fill_and_empty():
     assert run("kv-keyspace", "create", "pages").returncode == 0
     while counts["put exits 3"] + counts["put exits 4"] < 100 and not is_over.is_set():
         value = base64.b64encode(os.urandom(300_000))
-        put("--keyspace", "pages", f"old:{random.random()}", value=value)
+        page = f"old:{random.random()}"
+        if put("--keyspace", "pages", page, value=value).returncode == 4:
+            unknown_pages.add(page)
     # The recipe of docs/troubleshooting.md, "A disk is full".
     deleted = run("kv-del", "--keyspace", "pages", "--prefix", "old:", "--yes", "--timeout", "60s")
     assert deleted.returncode == 0, deleted.stderr
@@ -117,7 +120,9 @@ def main():
     for key in keys:
         key.get()
     assert run("kv-put", "--w", "all", "after", "v").returncode == 0
-    assert run("kv-scan", "--count", "--keyspace", "pages").stdout == b"0\n"
+    left = run("kv-scan", "--keys", "--r", "all", "--keyspace", "pages")
+    assert left.returncode == 0, left.stderr
+    assert set(left.stdout.decode().split()) <= unknown_pages, (left.stdout, unknown_pages)
 
 
 if __name__ == "__main__":

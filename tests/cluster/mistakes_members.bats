@@ -300,6 +300,13 @@ EOF
   status_is '.voters == [1, 2, 3]'
   kv-keyspace create carts
   kv-access add app --public-key "$(printf %064d 1)"
+  kv-cluster kill 4
+  kv-keyspace create cp --kind cp
+  kv-keyspace create groups --kind cp --group-by / --bytes-max 1GiB
+  for keyspace in cp groups; do
+    seq -f '{"key": "key%g", "value": "v"}' 1024 | kv-txn --jsonl --keyspace "$keyspace" --timeout 60s
+    assert_equal "$(kv-scan --keyspace "$keyspace" --count)" 1024
+  done
   # Member 1 loses what it knew about member 4, which stays down.
   kv-cluster down
   kv-cluster wipe 1
@@ -309,13 +316,8 @@ EOF
   await 30 reports 1 '.gossip.voter and .gossip.start_judged and .epoch == .gossip.epoch'
   KV_ENDPOINT=$(coordinator 1)
   export KV_ENDPOINT
-  kv-keyspace create cp --kind cp
-  kv-keyspace create groups --kind cp --group-by / --bytes-max 1GiB
+  kv-keyspace create later --kind cp
   kv-keyspace create local --placement dc1=3 --r local-quorum --lww --strict --ttl 1h
-  for keyspace in cp groups; do
-    seq -f '{"key": "key%g", "value": "v"}' 1024 | kv-txn --jsonl --keyspace "$keyspace" --timeout 60s
-    assert_equal "$(kv-scan --keyspace "$keyspace" --count)" 1024
-  done
   kv-keyspace drop carts --yes
   assert_exit 0 kv-access remove app
   grep 'no answer from member 4' err

@@ -26,6 +26,8 @@ make_hosts() {
 }
 
 serve() { # MEMBER OPTION…
+  # The redirection below may come after the caller has read the last run's log.
+  : >"$1.log"
   kv-serve --member "$1" --directory "$KV_CLUSTER_DIR/$1" "${@:2}" &>"$1.log" 3>&- &
   servers[$1]=$!
 }

@@ -82,7 +82,7 @@ class BackupRun {
       if (!options_.is_chosen(keyspace.name)) return true;
       session_.use_keyspace(keyspace.name);
       LiveKeys keys(session_, {.shows_progress = false});
-      return keys.next().has_value();
+      return keys.next() && (keyspace.kind == KeyspaceKind::cp || !keys.scan().is_unchecked());
     });
   }
 

@@ -62,13 +62,13 @@ class KeyspaceSave {
   Result<SavedFile> run() {
     KV_TRY(chase_until_scan());
     KV_TRY(scan_all());
-    // The chase needs a majority, too, and would wait for it for a minute.
-    if (chase_ && !saved_.gap.empty()) {
-      saved_.why_torn = "too few replicas could be read";
-      chase_.reset();
-    }
     const Instant scanned_at = now();
     for (;;) {
+      // The chase needs a majority, too, and would wait for it for a minute.
+      if (chase_ && !saved_.gap.empty()) {
+        saved_.why_torn = "too few replicas could be read";
+        chase_.reset();
+      }
       tell_chase([this](ChaseActions* actions) { chase_->on_scanned(now(), actions); });
       KV_TRY(chase_until_scan());
       KV_TRY(write_corrections());

@@ -57,7 +57,7 @@ Report member_row(const ClusterSurvey& survey, const MemberSurvey& member, const
   row.set("answers", member.status.has_value());
   if (!member.status) row.set("why", member.why);
   if (is_too_old(survey, member)) row.set("too_old", true);
-  if (const std::string release = release_seen(survey, member.member); !release.empty())
+  if (const std::string release = release_seen(survey, member); !release.empty())
     row.set("release", release);
   row.set("seen", seen(survey, member.member)).set("daemons", daemons(survey, member));
   row.set("elsewhere", is_elsewhere(survey, member)).set("epoch", copy_at(member, {"epoch"}));
@@ -153,8 +153,9 @@ std::string upgrade_text(const Report& status) {
       by_release[text_at(row, {"release"})].push_back(
           static_cast<MemberNumber>(number_at(row, {"member"})));
   if (by_release.size() < 2) return "";
-  return "upgrade: member " + listed(by_release.begin()->second) + " runs release " +
-         by_release.begin()->first + ", and the others " + by_release.rbegin()->first + "\n";
+  return "upgrade: release " + by_release.begin()->first + " runs on member " +
+         listed(by_release.begin()->second) + ", and " + by_release.rbegin()->first +
+         " on the others\n";
 }
 
 Report list_of(std::vector<std::string> texts) {

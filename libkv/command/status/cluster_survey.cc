@@ -216,20 +216,27 @@ bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {
   return !member.status && is_heard(survey, member.member, "kv-coordinator");
 }
 
-bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member) {
-  // In a cluster that is too old as a whole, only its own report shows that.
-  bool is_old = member.cluster && is_too_old(release_of(member.view().capabilities.value_or(0)));
-  for_each_view(survey, member.member,
+bool is_ignored(const ClusterSurvey& survey, MemberNumber member) {
+  bool is_old = false;
+  for_each_view(survey, member,
                 [&](MemberNumber, const SeenMember& row) { is_old = is_old || row.too_old; });
   return is_old;
 }
 
-std::string release_seen(const ClusterSurvey& survey, MemberNumber member) {
+bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member) {
+  // In a cluster that is too old as a whole, only its own report shows that.
+  return is_ignored(survey, member.member) ||
+         (member.cluster && is_too_old(release_of(member.view().capabilities.value_or(0))));
+}
+
+std::string release_seen(const ClusterSurvey& survey, const MemberSurvey& member) {
+  if (is_too_old(survey, member)) return "";
   std::string release;
-  for_each_view(survey, member, [&](MemberNumber, const SeenMember& row) {
+  for_each_view(survey, member.member, [&](MemberNumber, const SeenMember& row) {
     if (release.empty()) release = row.release;
   });
-  return release;
+  // Only a member whose daemons are all of this release reports its own.
+  return release.empty() && member.cluster ? release_text(kOldestServedRelease) : release;
 }
 
 }  // namespace kv

@@ -114,7 +114,9 @@ bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daem
 bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member);
 /// Returns true if one of its daemons has a release that this one does not serve beside.
 bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member);
+/// Returns true if other members have cut it off for that reason.
+bool is_ignored(const ClusterSurvey& survey, MemberNumber member);
 /// Returns the release of its oldest daemon, such as `0.7`, or an empty string if nobody knows it.
-std::string release_seen(const ClusterSurvey& survey, MemberNumber member);
+std::string release_seen(const ClusterSurvey& survey, const MemberSurvey& member);
 
 }  // namespace kv

@@ -150,9 +150,16 @@ class ObstacleSearch {
   void find_old_versions() {
     for (const MemberSurvey& member : survey_.members) {
       if (is_dead(member.member) || !is_too_old(survey_, member)) continue;
-      found_.push_back({"member " + std::to_string(member.member) + " runs " + too_old_text() +
-                            ", so the others ignore it: upgrade it, and restart its daemons",
-                        daemon_command("restart", row_of(member.member), {}), true, true});
+      const std::string fault =
+          "member " + std::to_string(member.member) + " runs " + too_old_text();
+      if (is_ignored(survey_, member.member)) {
+        found_.push_back({fault + ", so the others ignore it: upgrade it, and restart its daemons",
+                          daemon_command("restart", row_of(member.member), {}), true, true});
+      } else {
+        found_.push_back({fault + ": upgrade the cluster to " + release_text(kOldestServedRelease) +
+                              ".0 first, or stop all members",
+                          "see upgrading.md"});
+      }
     }
   }
 

@@ -146,7 +146,9 @@ void look_at_identities(const ClusterSurvey& survey, std::vector<std::string>* f
   found->insert(found->end(), texts.begin(), texts.end());
 }
 
-void look_at_verdict(const MemberSurvey& member, std::vector<std::string>* found) {
+void look_at_verdict(const ClusterSurvey& survey, const MemberSurvey& member,
+                     std::vector<std::string>* found) {
+  if (is_ignored(survey, member.member)) return;
   if (!member.node().verdict_is_overdue || member.report().epoch == 0U || member.node().displaced)
     return;
   const std::string number = std::to_string(member.member);
@@ -256,7 +258,8 @@ std::vector<std::string> troubles(const ClusterSurvey& survey) {
   for (const MemberSurvey& member : survey.members) {
     look_at("member " + std::to_string(member.member) + "'s kv-node", member.node(), &found);
     look_for_map(member, &found);
-    if (!is_split && !is_declared_dead(survey, member.member)) look_at_verdict(member, &found);
+    if (!is_split && !is_declared_dead(survey, member.member))
+      look_at_verdict(survey, member, &found);
     look_at_settings(survey, member, &found);
     look_at_purges(survey, member, &found);
     look_at_refills(survey, member, refilling, &found);

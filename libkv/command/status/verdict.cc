@@ -97,8 +97,8 @@ Members up_of(const Report& members) {
   Members up;
   for (const Report& row : members.elements())
     if (flag_at(row, {"daemons", "kv-node"}) && !flag_at(row, {"elsewhere"}) &&
-        !flag_at(row, {"too_old"}) && text_at(row, {"state"}) != "dead" &&
-        number_at(row, {"epoch"}, 1) != 0)
+        !(flag_at(row, {"too_old"}) && number_at(row, {"seen", "down"}) > 0) &&
+        text_at(row, {"state"}) != "dead" && number_at(row, {"epoch"}, 1) != 0)
       up.insert(number_at(row, {"member"}));
   return up;
 }

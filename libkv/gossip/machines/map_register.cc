@@ -198,7 +198,8 @@ void Proposer::send_round(Instant now, GossipActions& actions) {
   resend_at_ = now + settings_.resend_after;
   const Epoch epoch = current().map->epoch;
   if (phase_ == Phase::preparing) {
-    send_to_voters(msg::Prepare{request_, epoch, ballot_, electorate().cluster}, true, actions);
+    send_to_voters(msg::Prepare{request_, epoch, ballot_, electorate().cluster, kOwnCapabilities},
+                   true, actions);
   } else {
     accept_went_out_ = accept_went_out_ || *pursued_ == *current().map;
     send_to_voters(msg::Accept{request_, epoch, ballot_, pursued_}, true, actions);

@@ -33,7 +33,7 @@ std::optional<ClusterMap> upgraded_map(const ClusterMap& held,
   next.release = release;
   for (Keyspace& keyspace : next.keyspaces) keyspace.old_transaction_flags.reset();
   next.reason = lacks_transactions ? "every cp keyspace has transactions"
-                                   : "all members run at least release " + release_text(release);
+                                   : "the cluster's release is " + release_text(release);
   return next;
 }
 

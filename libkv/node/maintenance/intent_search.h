@@ -11,6 +11,7 @@
 
 #include <vector>
 
+#include "libkv/base/contains.h"
 #include "libkv/model/report.h"
 #include "libkv/node/core/replica_core.h"
 
@@ -23,6 +24,7 @@ class IntentSearch {
   struct Part {
     PartitionKey partition;
     KeyspaceId keyspace = 0;
+    friend bool operator==(const Part&, const Part&) = default;
   };
 
   /// Lists the parts that must be read. Call it with the first map after the start.
@@ -34,7 +36,8 @@ class IntentSearch {
   const Part& next_part() const { return unread_.back(); }
   /// Notes a stored record of so many bytes that has an intent.
   void on_found(const std::string& engine_key, size_t bytes);
-  void on_part_read() { unread_.pop_back(); }
+  bool is_unread(const Part& part) const { return contains(unread_, part); }
+  void on_read(const Part& part) { std::erase(unread_, part); }
 
   /// Adds the number of intents, and the age of each keyspace's oldest one, to a status report.
   void report(Report* status) const;

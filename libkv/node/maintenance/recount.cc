@@ -49,7 +49,7 @@ std::optional<Recount::Part> Recount::next_limited() const {
     for (const PartitionKey& partition : held_)
       if (partition.placement == keyspace.placement &&
           !core_.partitions.tally.is_counted(partition, keyspace.id))
-        return Part{partition, keyspace.id, true};
+        return Part{partition, keyspace.id, true, intents_.is_unread({partition, keyspace.id})};
   }
   return std::nullopt;
 }
@@ -81,10 +81,11 @@ void Recount::on_time() {
   is_pending_ = next.has_value();
   const Instant now = core_.now();
   if (is_walking_ || core_.store.stopping || now < retries_at_) return;
+  if (const std::optional<Part> limited = next ? next_limited() : std::nullopt)
+    return count(*limited);
   if (intents_.is_walking())
     return count({intents_.next_part().partition, intents_.next_part().keyspace, true, true});
   if (!next) return;
-  if (const std::optional<Part> limited = next_limited()) return count(*limited);
   const bool waits = now < rests_until_ || core_.store.leaves.building() > 0 ||
                      now - core_.began < kRecountDelay / core_.settings.timer_speedup;
   if (!waits || hurries_ || core_.store.disk_is_full) count(*next);
@@ -123,7 +124,7 @@ void Recount::end_walk(const Part& part, const Walked& walked, const Status& sta
   if (!status && status.error().kind != ErrorKind::corrupt) {
     core_.partitions.tally.cancel_count(part.partition);
     core_.environment.log.warning("partition_not_counted", {{"why", status.error().what}});
-    retries_at_ = core_.now() + limits::unreadable_retry_interval;
+    retries_at_ = core_.now() + (intents_.is_walking() ? 1s : limits::unreadable_retry_interval);
     return;
   }
   if (walked.damage || !status)
@@ -131,7 +132,7 @@ void Recount::end_walk(const Part& part, const Walked& walked, const Status& sta
   if (walked.has_long_clock)
     core_.partitions.tally.note_long_clock(part.partition, core_.environment.clock.wall());
   core_.partitions.tally.end_count(walked.keyspaces);
-  if (part.finds_intents) intents_.on_part_read();
+  if (part.finds_intents) intents_.on_read({part.partition, part.keyspace.value_or(0)});
   const Instant now = core_.now();
   worked_ += part.is_urgent ? Duration() : now - walked.began;
   if (worked_ >= kWorkBeforeRest)

@@ -1,4 +1,6 @@
 // What kv-gossips tell one another, and what the daemons of a member tell their own kv-gossip.
+//
+// The messages by which a program that is too old is recognised keep their optional fields.
 #pragma once
 
 #include <string>
@@ -67,7 +69,9 @@ struct Prepare {
   Epoch epoch = 0;  ///< The epoch to be decided.
   Ballot ballot;
   ClusterId cluster;
-  KV_FIELDS(a, b, c, d)
+  Capabilities capabilities = 0;  ///< Of the leader, which sends no heartbeats if it is displaced.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 1;
 };
 struct Promise {
   RequestId id = 0;

@@ -233,7 +233,10 @@ void run_job(KeyJob job, SharedState& shared, Respond respond) {
   }
   std::vector<KeyStep> steps = take_steps(job, running.get());
   if (steps.empty() && job.watched.empty()) return finish_job(*running);
-  const bool may_split = !shape.must_be_atomic && !shape.has_unknown_keys;
+  // A large MULTI may be split even if it has a script with unknown keys.
+  constexpr size_t kUnsplitKeysMax = 128;
+  const bool may_split =
+      !shape.must_be_atomic && (!shape.has_unknown_keys || shape.keys.size() > kUnsplitKeysMax);
   if (is_too_large || (may_split && (shape.keys.size() <= 1 || !job.should_be_atomic))) {
     if (is_too_large && job.should_be_atomic) ++shared.counters.not_atomic_too_large;
     return run_for_each_key(job, std::move(steps), running, shared);

@@ -17,7 +17,9 @@ constexpr size_t kUncommittableMax = 16;
 
 /// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
 bool allows_split(const Reply& failure) {
-  return limit_of(failure) && !is_size_error(failure);
+  // A cluster that wholly runs 0.6.0 may still have a keyspace without transactions.
+  return (limit_of(failure) && !is_size_error(failure)) ||
+         failure.text.find(" has no transactions: ") != std::string::npos;
 }
 
 }  // namespace

@@ -52,11 +52,7 @@ class RegistersTest : public ReplicaTest {
 
 class IntentsTest : public RegistersTest {
  protected:
-  void SetUp() override { open(1, map_with_transactions()); }
-  static MapPointer map_with_transactions() {
-    ClusterMap map = make_map();
-    return share(map);
-  }
+  void SetUp() override { open(); }
   /// Returns an accept of the tombstone of time 20, with an intent.
   msg::RegisterStep lock(uint64_t time) {
     Intent intent;
@@ -94,9 +90,23 @@ TEST_F(IntentsTest, AnOldIntentIsReportedUntilItIsGone) {
 
 TEST_F(IntentsTest, AnIntentIsFoundAfterACrash) {
   ask(lock(21));
-  crash_and_open(map_with_transactions());
+  crash_and_open();
   pass(3s);
   EXPECT_EQ(old_intents(), 1u);
+}
+
+TEST_F(IntentsTest, AStartReadsACpKeyspaceOnceToFindItsIntentsAndToCountIt) {
+  ask(lock(21));
+  stop_and_open();
+  replica->recount().hurry();
+  pass(3s);
+  EXPECT_EQ(old_intents(), 1U);
+  EXPECT_FALSE(replica->recount().is_pending());
+  const auto walks_from = [this](const KeyRange& range) {
+    return std::ranges::count(engine->iterated, range.from);
+  };
+  EXPECT_EQ(walks_from(keyspace_range(Space::own, place("k"), kCpKeyspace)), 1);
+  EXPECT_EQ(walks_from(partition_range(Space::own, place("k"))), 0);
 }
 
 TEST_F(IntentsTest, ATombstoneUnderAnIntentIsNotPurged) {
