@@ -114,7 +114,8 @@ ReadWritePaths=/srv/backups/kv
 	  dropped one has none after _N_ more runs. An incomplete copy of a keyspace never displaces a complete one.
 	- Backups that are being read, those of other clusters, and those whose _MANIFEST_ or _cluster.map_ cannot be read.
 
-	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns, and retries once. It never
+	If the disk is full, *kv-backup* first removes the backups that the new one would replace, warns, and retries once. It does
+	not if the new one could not be complete. It never
 	removes the last whole backup for that, or one that newer backups link to. Incremental backups need space for at least two
 	full ones and their changes, or three if transactions run.
 

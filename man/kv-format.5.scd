@@ -154,7 +154,7 @@ Other tables and rows are absent until they are first written. Numbers in values
 :  msgpack: [epoch, promised counter, its member, accepted counter, its member, map as bin, or nil]
 |  gossip
 :  capabilities
-:  msgpack: [member, bits, ...], as each member last reported them. 0.7.0 does not read it, and writes only its own member, for a return to 0.6.0
+:  msgpack: [member, bits, ...], as each member last reported them. 0.7.0 does not read it, and writes 2046 for each member at its start, for a return to 0.6.0
 |  gossip
 :  known\_members
 :  msgpack: [member, ...] of all maps that this kv-gossip or its peers have had, from 0.5.0 on

@@ -126,12 +126,18 @@ Result<GossipStore::Contents> GossipStore::open(uint64_t start_name, MemberNumbe
   ++contents.start_number;
   MetaTransaction transaction;
   KV_TRY(add(Persist{OwnStartRow{contents.start_number}}, WallTime{}, &transaction));
-  // Without this row, a kv-gossip that goes back to 0.6.0 would at first announce an older release.
-  MsgpackWriter own;
-  own.array(2);
-  own.unsigned_integer(self);
-  own.unsigned_integer(kBitsOfRelease6);
-  transaction.put(kTable, "capabilities", own.take());
+  // A kv-gossip that goes back to 0.6.0 would otherwise take itself, and members that are down, for
+  // older ones.
+  std::set<MemberNumber> members = {self};
+  if (contents.map)
+    for (const MemberInfo& member : contents.map->members) members.insert(member.number);
+  MsgpackWriter row;
+  row.array(2 * members.size());
+  for (const MemberNumber member : members) {
+    row.unsigned_integer(member);
+    row.unsigned_integer(kBitsOfRelease6);
+  }
+  transaction.put(kTable, "capabilities", row.take());
   KV_TRY(meta_.commit(transaction));
   return contents;
 }

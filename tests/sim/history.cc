@@ -511,7 +511,7 @@ void History::check_known(const std::string& key, const Record& visible, const s
   };
   for (const auto& [id, put] : history.puts) {
     if (binds(put) && !covers_any(visible.context, id, put) && !is_purged_away(id))
-      say(key + ": " + what + " does not know the put " + shown(id) +
+      say(std::string(key).append(": ").append(what) + " does not know the put " + shown(id) +
           " acknowledged before it began; it knows " + to_string(visible.context));
   }
 }

@@ -14,6 +14,7 @@
 #include <set>
 #include <vector>
 
+#include "libkv/ring/cluster_map.h"
 #include "tests/sim/history.h"
 
 namespace kv {

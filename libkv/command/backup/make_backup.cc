@@ -36,8 +36,12 @@ class BackupRun {
 
   Result<MadeBackup> run(const ClusterMap& map) {
     Status written = write_backup(map);
-    if (!written && written.error().kind == ErrorKind::no_space && options_.keep &&
-        can_be_complete(map)) {
+    const bool needs_room =
+        !written && written.error().kind == ErrorKind::no_space && options_.keep;
+    if (needs_room && !can_be_complete(map)) {
+      written.error().what +=
+          "; --keep has removed nothing, because a new backup would be incomplete or unchecked";
+    } else if (needs_room) {
       // A complete run would remove these, too. One whole backup stays in any case.
       KV_ASSIGN(const size_t removed,
                 remove_surplus(map, std::max<uint64_t>(*options_.keep - 1, 1), true));
@@ -53,7 +57,8 @@ class BackupRun {
       code = combine(code, tell_failure(messages_, {error.kind, lack_text(name, error)}));
     for (const auto& [name, why] : gaps_) {
       if (!backup_.saved.contains(name)) continue;
-      const std::string text = "the backup of keyspace " + name + " is incomplete: " + why;
+      std::string text = "the backup of keyspace " + name;
+      text.append(" is incomplete: ").append(why);
       if (options_.scan.accepts_gaps()) {
         messages_.say("warning: " + text);
       } else {

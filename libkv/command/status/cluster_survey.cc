@@ -236,7 +236,8 @@ std::string release_seen(const ClusterSurvey& survey, const MemberSurvey& member
     if (release.empty()) release = row.release;
   });
   // Only a member whose daemons are all of this release reports its own.
-  return release.empty() && member.cluster ? release_text(kOldestServedRelease) : release;
+  const bool is_previous = release.empty() && member.cluster && !has_old_view(member);
+  return is_previous ? release_text(kOldestServedRelease) : release;
 }
 
 }  // namespace kv

@@ -81,7 +81,10 @@ void Recount::on_time() {
   is_pending_ = next.has_value();
   const Instant now = core_.now();
   if (is_walking_ || core_.store.stopping || now < retries_at_) return;
-  if (const std::optional<Part> limited = next ? next_limited() : std::nullopt)
+  // The two urgent kinds take turns, so that neither a large nor an unreadable one holds up the
+  // other.
+  is_turn_of_intents_ = !is_turn_of_intents_ && intents_.is_walking();
+  if (const auto limited = next && !is_turn_of_intents_ ? next_limited() : std::nullopt)
     return count(*limited);
   if (intents_.is_walking())
     return count({intents_.next_part().partition, intents_.next_part().keyspace, true, true});
@@ -124,9 +127,11 @@ void Recount::end_walk(const Part& part, const Walked& walked, const Status& sta
   if (!status && status.error().kind != ErrorKind::corrupt) {
     core_.partitions.tally.cancel_count(part.partition);
     core_.environment.log.warning("partition_not_counted", {{"why", status.error().what}});
-    retries_at_ = core_.now() + (intents_.is_walking() ? 1s : limits::unreadable_retry_interval);
+    retry_pause_ = std::clamp<Duration>(2 * retry_pause_, 1s, limits::unreadable_retry_interval);
+    retries_at_ = core_.now() + retry_pause_;
     return;
   }
+  retry_pause_ = {};
   if (walked.damage || !status)
     core_.note_unread(part.partition, status ? *walked.damage : status.error());
   if (walked.has_long_clock)

@@ -1,7 +1,7 @@
 // Counts the records that a restart has left out of the tally (partitions/record_tally.h), by
 // reading one partition after another.
 //
-// Keyspaces with a size limit come first, and at once. The cp keyspaces follow after a start,
+// Keyspaces with a size limit come first, and at once. So do the cp keyspaces after a start,
 // because the same pass finds their intents. The others begin half a minute after the start, and
 // work for a fifth of the time, unless the disk is full or an admin has asked for space. No record
 // is read twice.
@@ -46,6 +46,8 @@ class Recount {
   IntentSearch& intents_;
   std::vector<PartitionKey> held_;
   bool is_pending_ = true, is_walking_ = false, hurries_ = false;
+  bool is_turn_of_intents_ = false;
+  Duration retry_pause_{};
   Duration worked_{};  // Since the last rest.
   Instant rests_until_{}, retries_at_{};
 };

@@ -106,7 +106,8 @@ TEST_F(IntentsTest, AStartReadsACpKeyspaceOnceToFindItsIntentsAndToCountIt) {
     return std::ranges::count(engine->iterated, range.from);
   };
   EXPECT_EQ(walks_from(keyspace_range(Space::own, place("k"), kCpKeyspace)), 1);
-  EXPECT_EQ(walks_from(partition_range(Space::own, place("k"))), 0);
+  EXPECT_EQ(walks_from(keyspace_range(Space::own, place("k"), kOtherKeyspace)), 1)
+      << "the rest of the partition is counted without it";
 }
 
 TEST_F(IntentsTest, ATombstoneUnderAnIntentIsNotPurged) {
