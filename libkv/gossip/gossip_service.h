@@ -9,7 +9,7 @@
 // forgotten its promises. A displaced kv-gossip (identity.h) sends no heartbeats and judges
 // nothing, and its only vote is for the map that gives it its new address.
 //
-// Of a member whose release is too old it takes only the heartbeat, which shows when that ends.
+// It accepts only heartbeats from a member whose release is too old. They show its upgrade.
 //
 // After a failed commit it goes on gossiping, but neither votes nor records starts. If the commit
 // stored nothing (a full disk, no free descriptor), it is retried, and the actions behind it wait.

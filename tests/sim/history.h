@@ -57,7 +57,7 @@
 
 namespace kv {
 
-/// What the injected faults excuse.
+/// This tells which stale results the injected faults excuse.
 class Outages {
  public:
   virtual ~Outages() = default;

@@ -335,8 +335,8 @@ struct PauseTransactions {
   KV_FIELDS(a, b)
 };
 
-/// Whether a scan must find every write that was acknowledged with the keyspace's W. On the wire:
-/// never change.
+/// This says whether a scan must find every write that was acknowledged with the keyspace's W. On
+/// the wire: never change.
 enum class Coverage : uint8_t {
   unchecked = 0,   ///< It reads R replicas.
   complete = 1,    ///< It also reads the hints, and fails if unread members could have a write.
