@@ -40,7 +40,8 @@ users may read. A file that root shares with another group by mode 640 keeps tha
 *alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
 are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
 as *kv-member*(1) does, and exit 4 if a coordinator that answers still lacks the map. A coordinator that knows of a newer map, but
-has failed to fetch it for the patience, refuses all requests that are made with clients' keys.
+has failed to fetch it for the patience, refuses all requests that are made with clients' keys. After a start or a pause, it first
+asks the other members whether its map is the newest.
 
 The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
 
@@ -127,8 +128,7 @@ web$ KV_CONFIG=web.toml kv-get --keyspace sessions 4711
 
 # BUGS
 
-A member that was cut off, paused or stopped during a change goes by the old rights until it hears from another member. *alter* and
-*remove* name such members.
+A member that cannot reach the others does not learn of a change, and goes by the old rights. *alter* and *remove* name such members.
 
 # SEE ALSO
 

@@ -18,8 +18,8 @@ RequestAdmission::Settings admission_settings(size_t memory_bytes, Clock& clock)
 /// A client that waits for a transfer is told so this often.
 constexpr Duration kUnderwayInterval = 500ms;
 
-constexpr const char* kLacksNewerMap =
-    "it cannot fetch the newest cluster map, so it cannot check clients' keys: see kv-status";
+/// kv-access waits this long for a coordinator to answer, so a shorter pause hides no change.
+constexpr Duration kUnnoticedPauseMax = 500ms;
 
 /// What a request makes its operation hold.
 size_t bytes_of(const msg::ClientPut& request) {
@@ -170,17 +170,24 @@ struct CoordinatorService::ClientReceiver {
                                    receiver.now);
   }
 
-  /// A newer map may have revoked the client's key.
-  bool lacks_newer_map() const {
+  /// Returns an objection if a newer map may have revoked the client's key.
+  std::optional<Objection> doubt_about_map() const {
     const CoordinatorService& service = receiver.service;
-    return service.watch_.time_behind(receiver.now) >= service.routing_.patience();
+    if (service.watch_.time_behind(receiver.now) >= service.routing_.patience())
+      return Objection{Answer::no_map,
+                       "it cannot fetch the newest cluster map, so it cannot check clients' keys: "
+                       "see kv-status"};
+    if (roles.access() != nullptr && !service.nodes_.is_map_confirmed(receiver.now))
+      return Objection{Answer::busy,
+                       "it was paused or has just started, and is checking its cluster map"};
+    return std::nullopt;
   }
 
   template <typename Reply, typename Request>
   void take(Request&& request) {
-    if (lacks_newer_map())
-      return receiver.service.refuse<Reply>(receiver.from, request.id, Answer::no_map,
-                                            kLacksNewerMap);
+    if (auto doubt = doubt_about_map())
+      return receiver.service.refuse<Reply>(receiver.from, request.id, doubt->answer,
+                                            std::move(doubt->detail));
     auto objection = roles.objection(request);
     if (!objection) return receiver.on(std::forward<Request>(request));
     log_denial(*objection);
@@ -205,9 +212,9 @@ struct CoordinatorService::ClientReceiver {
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) const {
-    if (lacks_newer_map() && ask.verb != "status")
-      return receiver.service.outbox_.add(receiver.from,
-                                          msg::Told{ask.id, Answer::no_map, kLacksNewerMap, {}});
+    if (auto doubt = doubt_about_map(); doubt && ask.verb != "status")
+      return receiver.service.outbox_.add(
+          receiver.from, msg::Told{ask.id, doubt->answer, std::move(doubt->detail), {}});
     auto objection = roles.objection(ask);
     if (!objection) return receiver.on(std::move(ask));
     log_denial(*objection + ": " + ask.verb);
@@ -256,6 +263,7 @@ void CoordinatorService::begin_event(Instant now) {
   const Duration pause = routing_.silence().paused() - paused_before;
   if (pause > Duration::zero())
     pause_backlog_.on_pause(std::min(last_event, now - pause), pause, now);
+  if (pause >= kUnnoticedPauseMax) nodes_.confirm_map(now);
 }
 
 // The turn may have stood still since it began, and neither a put's time nor a kv-node's clock may
@@ -590,7 +598,7 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
 
 void CoordinatorService::on_view(Instant now) {
   routing_.on_view(watch_.view());
-  nodes_.on_view();
+  nodes_.on_view(now);
   if (watch_.map()) {
     // A dead coordinator's intents make keys contended. Only an existing connection shows at once
     // that their requests must not be handed to it.

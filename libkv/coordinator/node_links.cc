@@ -29,13 +29,30 @@ MemberNumber NodeLinks::on_frame(PeerId from, Instant now) {
 void NodeLinks::on_hello_done(const msg::HelloDone& answer, Instant now) {
   routing_.hear_clock(answer.member, answer.now, now);
   if (answer.id == kTrialId) routing_.on_trial_answered(answer.member, now);
+  confirmation_.on_answer(answer);
 }
 
-void NodeLinks::on_view() {
+void NodeLinks::on_view(Instant now) {
   node_members_.clear();
   if (!watch_.map()) return;
   for (const MemberInfo& member : watch_.map()->members)
     node_members_[watch_.node(member.number).peer] = member.number;
+  if (!confirmation_.has_begun()) confirm_map(now);
+}
+
+void NodeLinks::confirm_map(Instant now) {
+  // Without clients' keys there is no right that could have been taken away.
+  if (!watch_.map() || watch_.map()->clients.empty()) return;
+  std::set<MemberNumber> others;
+  for (const MemberInfo& member : watch_.map()->members)
+    if (member.number != self_ && !watch_.map()->is_dead(member.number))
+      others.insert(member.number);
+  const msg::RequestId id = confirmation_.begin(others, now + routing_.patience());
+  for (const MemberNumber member : others) say_hello(member, now, id);
+}
+
+bool NodeLinks::is_map_confirmed(Instant now) const {
+  return confirmation_.is_confirmed(watch_.view().epoch(), now);
 }
 
 /// A paused kv-node will work through all that waits in its sockets, although nobody wants the
@@ -109,8 +126,8 @@ void NodeLinks::probe(Instant now) {
   }
 }
 
-void NodeLinks::say_hello(MemberNumber member, Instant now) {
-  outbox_.add(watch_.node(member), msg::Hello{0, 0, "kv-coordinator " KV_VERSION});
+void NodeLinks::say_hello(MemberNumber member, Instant now, msg::RequestId id) {
+  outbox_.add(watch_.node(member), msg::Hello{id, 0, "kv-coordinator " KV_VERSION});
   routing_.silence().asked(member, now);
 }
 

@@ -2,6 +2,7 @@ unit_tests += {'coordinator': files(
   'coordinator_service_test.cc',
   'load/request_admission_test.cc',
   'group_desk_test.cc',
+  'map_confirmation_test.cc',
   'put_get_world_test.cc',
   'reach_check_test.cc',
   'register_handover_test.cc',
