@@ -165,8 +165,8 @@ A *plain* put or delete, which has no context, replaces whatever it finds, inclu
 If a key has siblings, *kv-get* exits 5. To resolve them, use *kv-merge*(1), or put the merged value with the context of
 *kv-get --siblings*.
 
-A put is refused (exit 2) if it would leave more than 100 siblings, or more than 4 MiB of them. Equal, deleted and expired values
-are dropped first, so they do not use up the limit. Repair and *kv-restore*(1) may exceed it.
+A put is refused (exit 2) if it would leave more than 100 siblings, or more than 4 MiB of them. Equal values count, although a get
+shows them as one; deleted and expired ones do not. Repair and *kv-restore*(1) may exceed it.
 
 # LINEARIZABLE KEYS
 
@@ -303,7 +303,6 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
   had are gone. A backup cannot tell that a fallback has lost hints with its disk.
-- At the limit of siblings, equal values become one sibling. A delete whose context covers that one removes them all.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
   losses. The same is true once a majority of a cp key's replicas is declared dead. Accepting covers only the loss that was shown.
 

@@ -11,7 +11,8 @@ kv-merge - merge the siblings of a key with a Unix filter
 # DESCRIPTION
 
 *kv-merge* passes a key's concurrent values, its *siblings*, to the shell command _CMD_, and replaces exactly those with its
-output, byte for byte, even if that is empty. _CMD_ does not run if the key has only one value.
+output, byte for byte, even if that is empty. _CMD_ does not run if the key has only one value, or if all are equal;
+the latter are replaced by one.
 
 _CMD_ reads the values from stdin. A missing final newline is added to each, so that filters such as *jq -s* and *sort -u* can tell
 them apart. Use *--files* for binary values.

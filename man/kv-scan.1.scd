@@ -99,7 +99,7 @@ a queue can skip them with *--from*.
 	- _size_ of all siblings together, in bytes
 	- _expiry_ of the last sibling to expire, or *-* for never
 	- _timestamp_ of the newest sibling
-	- _siblings_: the number of values, which is 1 without a conflict
+	- _siblings_: the number of concurrent values, including equal ones, which other output shows as one
 
 	Times are in UTC and sort as text. With *--jsonl*, these are the field names, and _expiry_ is null for never.
 

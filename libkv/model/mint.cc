@@ -1,8 +1,6 @@
 #include "libkv/model/mint.h"
 
 #include <algorithm>
-#include <map>
-#include <tuple>
 #include <utility>
 
 #include "libkv/base/assert.h"
@@ -73,24 +71,6 @@ bool exceeds_cap(const Record& before, const Record& after, const Minter& minter
   const uint64_t bytes_max =
       std::max(minter.siblings_bytes_max, restores ? limits::restored_siblings_bytes_max : 0);
   return bytes > bytes_max && bytes > before.value_bytes();
-}
-
-/// Drops the siblings that no get shows, except the new one. All replicas rank equal values alike,
-/// so one of them survives even if several replicas do this at once.
-void drop_hidden(std::vector<Sibling>* siblings, const Dot& minted, WallTime expiry_time) {
-  using Rank = std::tuple<WallTime, WallTime, Dot>;
-  const auto rank_of = [](const Sibling& each) {
-    return Rank(each.expiry.value_or(WallTime::max()), each.timestamp, each.dot);
-  };
-  std::map<SharedBytes, Rank> best;
-  for (const Sibling& each : *siblings) {
-    if (each.tombstone) continue;
-    Rank& rank = best.try_emplace(each.value, rank_of(each)).first->second;
-    rank = std::max(rank, rank_of(each));
-  }
-  std::erase_if(*siblings, [&](const Sibling& each) {
-    return each.dot != minted && (each.is_dead(expiry_time) || rank_of(each) < best.at(each.value));
-  });
 }
 
 WallTime newest_of(const Record& record, const CausalContext& context) {
@@ -169,7 +149,9 @@ MintOutcome mint(StoredRecord* stored, const MintRequest& request, const Minter&
   after.context.see(dot);
   insert_sorted(&after.siblings, sibling_of(request, dot, timestamp));
   if (exceeds_cap(before, after, minter, request.restores))
-    drop_hidden(&after.siblings, dot, minter.expiry_time);
+    std::erase_if(after.siblings, [&](const Sibling& each) {
+      return each.dot != dot && each.is_dead(minter.expiry_time);
+    });
   if (exceeds_cap(before, after, minter, request.restores)) return MintOutcome::too_many_siblings;
 
   if (!mark_counts(*stored, minter)) stored->mark = BirthMark{actor.birth(), minter.incarnation};

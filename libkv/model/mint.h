@@ -77,7 +77,8 @@ enum class MintOutcome {
 };
 
 /// Applies the put to `*stored`. An attempt n > 1 also covers (put, n-1).
-/// Siblings that no get shows, being dead or equal to another, are dropped if the cap would refuse.
+/// Dead siblings are dropped if the cap would refuse. Equal ones stay, because a delete with the
+/// context of one put must leave the value of another.
 /// The timestamp is max(`now`, the record's and context's newest + 1 µs); where it only shows
 /// (causal records) and those are more than `ahead_max` ahead, it is `now`.
 /// REQUIRES: the kind is not linearizable, and is that of the record unless that is empty.

@@ -239,4 +239,11 @@ std::vector<size_t> visible_siblings(const Record& record, WallTime now) {
   return visible;
 }
 
+std::vector<size_t> living_siblings(const Record& record, WallTime now) {
+  std::vector<size_t> living;
+  for (size_t i = 0; i < record.siblings.size(); ++i)
+    if (!record.siblings[i].is_dead(now)) living.push_back(i);
+  return living;
+}
+
 }  // namespace kv

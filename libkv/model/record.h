@@ -139,5 +139,7 @@ CausalContext siblings_to_delete(const Record& incoming, const Record& held);
 /// The siblings that a client is shown: living ones in dot order, of those with the same bytes the
 /// one that lives longest, and no tombstone beside values. Indices into `record.siblings`.
 std::vector<size_t> visible_siblings(const Record& record, WallTime now);
+/// The same with the equal ones.
+std::vector<size_t> living_siblings(const Record& record, WallTime now);
 
 }  // namespace kv

@@ -101,6 +101,39 @@ saved_keys() {
   assert_exit 7 web kv-get k
 }
 
+@test "a key that is revoked while a coordinator is paused fails on an open connection" {
+  start_cluster 3 --encrypted --partitions 4
+  kv-access add web --role write >web.toml
+  mkfifo records
+  env -u KV_KEY_FILE -u KV_ENDPOINT KV_ROUTING=false kv-put --config web.toml --endpoint "${KV_ENDPOINT##*,}" \
+    --tsv --timeout 20s <records 3>&- &
+  local writer=$! status=0
+  exec 5>records
+  printf 'before\tv\n' >&5
+  await 20 kv-get before
+  kv-cluster kill 3 kv-gossip 5>&-
+  kv-cluster pause 3 kv-coordinator
+  kv-access remove web --timeout 20s
+  seq -f $'after%g\tv' 200 >&5
+  kv-cluster resume 3 kv-coordinator
+  exec 5>&-
+  wait "$writer" || status=$?
+  assert_equal "$(kv-scan --keys --r all)" before
+  assert_equal "$status" 7
+}
+
+@test "equal siblings at the limit are counted by kv-scan --meta, and resolved by kv-merge" {
+  use_shared_cluster
+  for _ in {1..100}; do kv-put --sibling state online; done
+  assert_exit 2 kv-put --sibling state online
+  assert_equal "$(kv-get state)" online
+  assert_equal "$(kv-scan --meta | cut -f 5)" 100
+  kv-merge --w all state --with false
+  assert_equal "$(kv-scan --meta | cut -f 5)" 1
+  kv-put --sibling state online
+  assert_equal "$(kv-get state)" online
+}
+
 @test "a key with more siblings than a put may add is restored" {
   start_cluster 2 --partitions 1
   kv-keyspace alter default --w 1

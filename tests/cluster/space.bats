@@ -193,7 +193,7 @@ leave_free() {
 }
 
 @test "five equal disks fill up and are emptied, and every get and complete backup is right" {
-  start_cluster 5 --partitions 16
+  start_cluster 5 --partitions 16 --encrypted
   for member in 1 2 3 4 5; do use_small_disk "$member" 160m; done
   "$BATS_TEST_DIRNAME/fill_disks.py" backups
 }

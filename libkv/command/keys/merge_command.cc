@@ -82,7 +82,7 @@ class Merge {
     for (unsigned merges = 0; merges <= kMergesMax; ++merges) {
       const msg::GetDone got = get();
       if (got.answer != Answer::ok) return missing(got);
-      if (got.record.siblings.size() <= 1) return ExitCode::done;
+      if (got.record.siblings.size() <= 1 && !got.hides_equal) return ExitCode::done;
       if (merges == kMergesMax) break;
       KV_ASSIGN(std::string value, merged(got.record.siblings));
       const msg::PutDone done = put(got.record, std::move(value));
@@ -115,6 +115,8 @@ class Merge {
   }
 
   Result<std::string> merged(const std::vector<Sibling>& siblings) {
+    // Equal siblings are shown as one, and need no filter.
+    if (siblings.size() == 1) return std::string(siblings[0].value.view());
     // The largest value that any cluster takes; this one judges.
     constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
     if (!options_.files) return run_filter({options_.with, {}, bytes_max}, lines_of(siblings));

@@ -24,6 +24,7 @@ msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   request.reverse = options.reverse && !options.count;
   request.keys_only = options.keys_only || options.count;
   request.outlined = options.meta;
+  request.shows_equal = options.meta;
   request.r = options.r.count;
   request.strict = options.strict;
   return request;

@@ -48,6 +48,7 @@ void show_record(Record record, const Plan& plan, WallTime now, msg::GetDone* do
   }
   for (const size_t index : visible_siblings(record, now))
     done->record.siblings.push_back(record.siblings[index]);
+  done->hides_equal = living_siblings(record, now).size() > done->record.siblings.size();
   if (done->record.siblings.empty()) done->answer = Answer::not_found;
 }
 

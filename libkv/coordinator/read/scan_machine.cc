@@ -597,7 +597,8 @@ void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
   }
   frontier_ = std::string(key.view());
   ++looked_at_;
-  const auto visible = visible_siblings(merged, step.at.wall);
+  const auto visible = request_.shows_equal ? living_siblings(merged, step.at.wall)
+                                            : visible_siblings(merged, step.at.wall);
   if (merged.intent && !KV_PLANTED(txn_scan_beneath_intents)) {
     if (visible.empty()) merged.siblings.clear();
     bytes_ += key.size() + merged.value_bytes();

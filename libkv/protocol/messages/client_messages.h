@@ -258,8 +258,9 @@ struct GetDone {
   Record record;         ///< Its context, and its visible siblings only.
   /// How many of `replicas` are fallbacks or copies that are not whole. If any, it may be stale.
   uint8_t fallbacks = 0;
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 1;
+  bool hides_equal = false;  ///< Further siblings have the same value as a visible one.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// How far a watcher has read the changes of one kv-node.
@@ -373,8 +374,9 @@ struct ClientScan {
   Duration timeout{};  ///< As in ClientGet.
   /// The least that the client accepts. With `complete`, an ap keyspace's R does not apply.
   Coverage coverage = Coverage::unchecked;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z)
-  static constexpr size_t kLaterFields = 14;
+  bool shows_equal = false;  ///< Siblings with the same value are all returned.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z, aa)
+  static constexpr size_t kLaterFields = 15;
 };
 
 struct ScanDone {

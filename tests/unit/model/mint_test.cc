@@ -120,30 +120,32 @@ TEST_F(Mint, TheCapRefusesOnlyWhatWouldLeaveMore) {
   EXPECT_EQ(stored.record.siblings.size(), 1u);
 }
 
-TEST_F(Mint, SiblingsThatNoGetShowsDoNotUseUpTheCap) {
+TEST_F(Mint, DeadSiblingsDoNotUseUpTheCap) {
   minter.siblings_max = 4;
   minter.expiry_time = kNow;
   put(request(1, PutMode::sibling));
   for (uint64_t i = 2; i < 40; ++i) {
-    MintRequest hidden = request(i, PutMode::sibling);
-    if (i % 3 == 0) hidden.value = SharedBytes::copy_of("equal");
-    if (i % 3 == 1) hidden.expiry = kNow;
-    hidden.tombstone = i % 3 == 2;
-    ASSERT_EQ(put(hidden), MintOutcome::minted) << i;
+    MintRequest dead = request(i, PutMode::sibling);
+    dead.tombstone = i % 2 == 0;
+    if (!dead.tombstone) dead.expiry = kNow;
+    ASSERT_EQ(put(dead), MintOutcome::minted) << i;
     ASSERT_LE(stored.record.siblings.size(), 4u);
   }
-  EXPECT_EQ(visible_siblings(stored.record, kNow).size(), 2u);
+  EXPECT_EQ(visible_siblings(stored.record, kNow).size(), 1u);
 }
 
-TEST_F(Mint, OfEqualSiblingsTheOneThatLivesLongestStays) {
+TEST_F(Mint, AtTheCapADeleteStillLeavesTheEqualValueOfAnotherPut) {
   minter.siblings_max = 2;
-  for (uint64_t i = 1; i <= 5; ++i) {
+  for (uint64_t i = 1; i <= 3; ++i) {
     MintRequest equal = request(i, PutMode::sibling);
     equal.value = SharedBytes::copy_of("equal");
-    if (i > 1) equal.expiry = kNow + 1s;
-    ASSERT_EQ(put(equal), MintOutcome::minted);
+    ASSERT_EQ(put(equal), i <= 2 ? MintOutcome::minted : MintOutcome::too_many_siblings);
   }
-  EXPECT_FALSE(stored.record.is_dead(kNow + 1h));
+  MintRequest removal = request(4, PutMode::over_context);
+  removal.tombstone = true;
+  removal.context.see(request(2).put, 1);
+  ASSERT_EQ(put(removal), MintOutcome::minted);
+  EXPECT_FALSE(stored.record.is_dead(kNow));
 }
 
 TEST_F(Mint, TheCapCountsBytesButNeverRefusesALoneValue) {
