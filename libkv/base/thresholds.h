@@ -24,11 +24,18 @@ struct Thresholds {
   size_t redis_pipeline_bytes;
   /// A connection begins no command while this much of its replies is unread.
   size_t redis_unread_reply_bytes;
-  /// A command or MULTI with more arguments runs alone on its connection, and its keys are started
-  /// a few at a time.
+  /// A command or MULTI with more arguments runs alone on its connection.
   size_t redis_bulk_arguments;
-  /// The number of such keys that are in flight.
+  /// The keys that a flush, or a connection without order, has in flight.
   size_t redis_bulk_keys_at_once;
+  /// Pipelined commands become a snapshot or a transaction only if they would otherwise take this
+  /// many round trips.
+  size_t redis_reading_run_min;
+  size_t redis_writing_run_min;
+  /// With this many commands waiting, a run also takes keys that other connections are writing.
+  size_t redis_long_run;
+  /// The arguments of a run on several keys. A transaction writes its values more than once.
+  size_t redis_run_bytes;
   /// A script in a cache that needs more keys deletes them in parts.
   size_t redis_transaction_keys;
   /// The keys in one part of such a flush. They must be deleted long before another gateway takes

@@ -90,6 +90,10 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(client_spread_requests, 1, 16),
     KV_THRESHOLD(requests_per_report, 0, 2),
     KV_THRESHOLD(compared_answers_min, 1, 4),
+    KV_THRESHOLD(redis_reading_run_min, 1, 2),
+    KV_THRESHOLD(redis_writing_run_min, 1, 3),
+    KV_THRESHOLD(redis_long_run, 1, 4),
+    KV_THRESHOLD(redis_run_bytes, 100, 4000),
 };
 #undef KV_THRESHOLD
 static_assert(kThresholdRanges.size() * sizeof(size_t) == sizeof(Thresholds),

@@ -119,8 +119,10 @@ std::string RedisHistory::check() const {
     each.only_reads = !operation.writes();
     for (size_t i = 0; operation.pipeline != 0 && i < model.size(); ++i) {
       const RedisOperation& earlier = operations_[i];
-      if (earlier.pipeline == operation.pipeline && !earlier.is_unknown() &&
-          (earlier.keys() & operation.keys()) != 0)
+      if (earlier.pipeline != operation.pipeline) continue;
+      if (keeps_order_ && earlier.is_unknown() && !operation.is_unknown())
+        return "it was carried out behind a write with an unknown outcome: " + text_of(operation);
+      if (!earlier.is_unknown() && (keeps_order_ || (earlier.keys() & operation.keys()) != 0))
         each.follows.push_back(i);
     }
     model.push_back(std::move(each));

@@ -1,5 +1,5 @@
 // Records what Redis clients did with a few keys, and checks the promises of kv-redis(8): each
-// atomic operation is strictly serializable, a pipeline keeps its order for each key, TRYAGAIN has
+// atomic operation is strictly serializable, a pipeline takes effect in its order, TRYAGAIN has
 // stored nothing, and UNKNOWN has stored all or nothing, at most once.
 //
 // The model shares no code with the gateway. A key of any type is a set of elements, one bit each,
@@ -62,6 +62,9 @@ struct RedisOperation {
 
 class RedisHistory {
  public:
+  /// Without `keeps_order`, a pipeline keeps its order only for each key.
+  explicit RedisHistory(bool keeps_order = true) : keeps_order_(keeps_order) {}
+
   /// Adds an operation that was, or may have been, carried out. Those of a pipeline must be added
   /// in their order.
   void add(RedisOperation operation);
@@ -77,6 +80,7 @@ class RedisHistory {
   std::string transcript() const;
 
  private:
+  bool keeps_order_;
   std::vector<RedisOperation> operations_;
   size_t unknown_ = 0;
 };

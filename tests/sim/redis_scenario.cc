@@ -102,11 +102,11 @@ RedisScenario::Impl::Impl(SimCluster& cluster, const Options& options)
       settings_(draw_settings(options.cache_share)),
       pause_max_(random_.chance(0.5) ? 10ms : 30ms),
       strike_pause_max_(random_.chance(0.5) ? 1s : 5s),
-      workload_(cluster.history(),
-                {settings_.settings.has_atomic_multi, settings_.settings.is_always_atomic},
-                random_.next()),
+      workload_(cluster.history(), settings_.settings, random_.next()),
       clients_(4 + random_.below(7)),
-      gateways_(random_.chance(0.6) ? 2 : 1 + random_.below(3)) {
+      gateways_(random_.chance(0.6)    ? 2
+                : random_.chance(0.75) ? 3
+                                       : 1) {
   if (!settings_.settings.caches.empty())
     cache_workload_.emplace(cluster.history(), random_.next());
   for (size_t i = 0; i < gateways_.size(); ++i) start_gateway(i);

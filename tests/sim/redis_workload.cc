@@ -19,10 +19,16 @@ unsigned keys_of(const std::vector<RedisStep>& steps) {
   return RedisOperation{steps}.keys();
 }
 
+/// Returns true if an MSET or MULTI may be too large for a transaction, and is then split.
+bool splits_writes(const redis::RedisSettings& settings) {
+  return has_small_transactions() && !settings.is_always_atomic &&
+         (!settings.caches.empty() || !settings.has_atomic_multi);
+}
+
 }  // namespace
 
-RedisWorkload::RedisWorkload(History& history, const RedisAtomicity& atomicity, uint64_t seed)
-    : history_(history), atomicity_(atomicity), random_(seed) {
+RedisWorkload::RedisWorkload(History& history, const redis::RedisSettings& settings, uint64_t seed)
+    : history_(history), settings_(settings), random_(seed) {
   for (Group*& group : active_) group = &new_group();
 }
 
@@ -34,18 +40,35 @@ RedisWorkload::Group& RedisWorkload::new_group() {
   keys.padding = random_.chance(history_.allows_denials() ? 0.6 : 0.2) ? random_.below(1000) : 0;
   const bool expires = random_.chance(0.1);
   if (expires) keys.ttl = 1ms * static_cast<int>(1 + random_.below(100));
-  Group& group = groups_.emplace_back(Group{.keys = std::move(keys), .expires = expires});
+  Group& group = groups_.emplace_back(Group{.keys = std::move(keys),
+                                            .history = RedisHistory(settings_.keeps_order()),
+                                            .expires = expires});
   group.writes = 0.2 + 0.6 * random_.unit();
   group.busiest = random_.unit();
-  // Other kinds of commands break up many races, so half of the groups have only one or two kinds.
-  if (const double mix = random_.unit(); mix < 0.5) {
+  // Other kinds of commands break up many races, so most groups have only one or two kinds.
+  if (const double mix = random_.unit(); mix < 0.3) {
     for (double* share : {&group.scripts, &group.multis, &group.watches, &group.ttls, &group.pairs})
       *share = std::array{0.0, 0.1, 0.5}.at(random_.below(3));
-  } else if (mix < 0.7) {
+  } else if (mix < 0.42) {
     group.scripts = 0.8;
     group.ttls = 0.5;
-  } else if (mix < 0.85) {
+  } else if (mix < 0.52) {
     group.pairs = 1;
+  } else if (mix < 0.64) {
+    group.triples = 0.4;
+    group.writes = 0.8;
+    group.busiest = 0;
+  } else if (mix < 0.76) {
+    group.keys.types.fill(static_cast<RedisType>(1 + random_.below(4)));
+    group.empties = true;
+    group.writes = 0.8;
+    group.busiest = 0.95;
+  } else if (mix < 0.86) {
+    group.keys.types.fill(RedisType::string);
+    group.each_keys = 0.8;
+  } else if (mix < 0.96) {
+    group.pipelining = 0.7;
+    group.busiest = 0;
   }
   return group;
 }
@@ -57,7 +80,7 @@ size_t RedisWorkload::Request::key_count() const {
 }
 
 size_t RedisWorkload::Request::operations() const {
-  return is_atomic || (is_atomic_unless_split && !has_small_transactions()) ? 1 : key_count();
+  return may_be_split ? parts.size() : is_atomic ? 1 : key_count();
 }
 
 /// `among` has a bit for each key that may be drawn. Keys 0 and 1 are the busiest.
@@ -82,7 +105,10 @@ RedisStep RedisWorkload::draw_step(Group& group, unsigned among, bool may_write)
   step.element = static_cast<unsigned>(random_.below(std::max(group.elements, 1U)));
   step.target = step.key == 0 ? 1 : 0;
   const bool may_use_both = step.key < 2 && (among & 3U) == 3;
-  if (kind < 0.04) {
+  if (group.empties && kind < 0.7 && group.elements > 0) {
+    step.verb = kind < 0.1 ? StepVerb::erase : StepVerb::remove;
+    step.element = group.elements - 1 - (group.elements > 1 && random_.chance(0.3) ? 1 : 0);
+  } else if (kind < 0.04) {
     step.verb = StepVerb::erase;
   } else if (kind < 0.1) {
     step.verb = StepVerb::expire;
@@ -124,9 +150,10 @@ redis::Arguments RedisWorkload::command_of(const Group& group, const Request::Pa
 }
 
 void RedisWorkload::add_request(Batch* batch) {
-  if (random_.chance(0.05)) return add_each_key(batch);
+  if (random_.chance(batch->group->each_keys)) return add_each_key(batch);
   if (random_.chance(0.02)) return add_listing(batch);
-  if (random_.chance(batch->group->pairs)) return add_pair(batch);
+  if (random_.chance(batch->group->pairs)) return add_on_first_keys(batch, 2);
+  if (random_.chance(batch->group->triples)) return add_on_first_keys(batch, 3);
   if (random_.chance(batch->group->ttls) && !batch->group->expires) return add_with_ttl(batch);
   if (random_.chance(batch->group->multis)) return add_multi(batch, kAllKeys, {});
   const bool is_script = random_.chance(batch->group->scripts);
@@ -140,14 +167,15 @@ void RedisWorkload::add_request(Batch* batch) {
 void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisStep> watched) {
   if (random_.chance(0.3)) among = 1U << draw_key(*batch->group, among);
   Request request{Request::Form::multi};
-  request.is_atomic = !watched.empty() || atomicity_.is_always_atomic;
-  request.is_atomic_unless_split = atomicity_.has_atomic_multi;
+  request.is_atomic = !watched.empty() || settings_.keeps_order();
+  request.may_be_split = watched.empty() && splits_writes(settings_);
   request.watched = std::move(watched);
   batch->commands.push_back({"multi"});
   for (uint64_t left = 1 + random_.below(3); left > 0; --left) {
     const auto& part =
         request.parts.emplace_back(draw_part(*batch->group, among, random_.chance(0.2)));
-    request.is_atomic = request.is_atomic || std::popcount(keys_of(part.steps)) > 1;
+    request.is_atomic =
+        request.is_atomic || part.is_script || std::popcount(keys_of(part.steps)) > 1;
     batch->commands.push_back(command_of(*batch->group, part));
   }
   request.reply_index = batch->commands.size();
@@ -155,19 +183,23 @@ void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisSte
   batch->requests.push_back(std::move(request));
 }
 
-/// Adds a MULTI on keys 0 and 1. Those on the very same keys share a transaction.
-void RedisWorkload::add_pair(Batch* batch) {
+/// Adds a MULTI with a command for each of these keys. Those on the very same keys share a
+/// transaction.
+void RedisWorkload::add_on_first_keys(Batch* batch, size_t count) {
   Group& group = *batch->group;
-  const bool may_write = random_.chance(0.3);
-  const RedisStep first = draw_step(group, 1, may_write), second = draw_step(group, 2, may_write);
-  batch->commands.insert(
-      batch->commands.end(),
-      {{"multi"}, group.keys.command(first), group.keys.command(second), {"exec"}});
-  batch->requests.push_back({.form = Request::Form::multi,
-                             .parts = {{{first}}, {{second}}},
-                             .is_atomic = atomicity_.is_always_atomic,
-                             .reply_index = batch->commands.size() - 1,
-                             .is_atomic_unless_split = atomicity_.has_atomic_multi});
+  const bool may_write = count > 2 || random_.chance(0.3);
+  Request request{.form = Request::Form::multi,
+                  .is_atomic = settings_.keeps_order(),
+                  .may_be_split = splits_writes(settings_)};
+  batch->commands.push_back({"multi"});
+  for (size_t key = 0; key < count; ++key) {
+    const RedisStep step = draw_step(group, 1U << key, may_write);
+    request.parts.push_back({{step}});
+    batch->commands.push_back(group.keys.command(step));
+  }
+  request.reply_index = batch->commands.size();
+  batch->commands.push_back({"exec"});
+  batch->requests.push_back(std::move(request));
 }
 
 /// Applications often renew a key's ttl with each command.
@@ -198,8 +230,10 @@ void RedisWorkload::add_each_key(Batch* batch) {
     keys = {draw_key(group, 3), draw_key(group, kAllKeys & ~3U)};
   }
   Request request{Request::Form::each_key};
-  request.is_atomic = atomicity_.is_always_atomic;
-  request.is_atomic_unless_split = verb == StepVerb::replace && atomicity_.has_atomic_multi;
+  request.is_atomic = settings_.keeps_order();
+  request.may_be_split = verb == StepVerb::read
+                             ? has_small_transactions() && !settings_.is_always_atomic
+                             : verb == StepVerb::replace && splits_writes(settings_);
   request.reply_index = batch->commands.size();
   redis::Arguments& command = batch->commands.emplace_back();
   command.emplace_back(verb == StepVerb::read ? "mget" : verb == StepVerb::erase ? "del" : "mset");
@@ -275,7 +309,7 @@ RedisPipeline RedisWorkload::next(Instant now, double write_factor) {
   group->last_used = now;
   if (random_.chance(group->watches / 2)) return watch(std::move(batch));
   add_request(&batch);
-  while (has_room(batch) && random_.chance(0.25)) add_request(&batch);
+  while (has_room(batch) && random_.chance(group->pipelining)) add_request(&batch);
   return pipeline_of(std::move(batch));
 }
 
@@ -347,7 +381,9 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
                          (request.form == Request::Form::each_key && first == StepVerb::read);
   if (has_items && !reply.is_error() && reply.items.size() != request.parts.size())
     return unexpected(group, reply);
-  if (request.is_atomic_unless_split && !timed.may_be_split) request.is_atomic = true;
+  // The gateway counts the splits of all but reads.
+  const bool is_mget = has_items && request.form == Request::Form::each_key;
+  const bool is_split = request.may_be_split && (is_mget || timed.may_be_split);
   // The parts that take effect together must have the same outcome. An atomic request has one unit.
   std::map<size_t, std::pair<RedisOutcome, RedisOperation>> units;
   for (size_t i = 0; i < request.parts.size(); ++i) {
@@ -359,18 +395,22 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
         return;
       part.steps[0].result = 0;
     } else if (request.form != Request::Form::each_key || first != StepVerb::erase ||
-               reply.is_error()) {  // DEL replies with a sum, which says nothing about one key.
+               reply.is_error()) {
       outcome = take_reply(group, part, has_items && !reply.is_error() ? reply.items[i] : reply);
+    } else if (reply.number != 1) {  // Otherwise the sum of a DEL says nothing about one key.
+      part.steps[0].result = reply.number / 2;
     }
     // Unless a MULTI is atomic on several keys, a value that is too large fails only its command.
     if (has_items && !reply.is_error() && redis::is_size_error(reply.items[i]) &&
-        (!request.is_atomic || request.key_count() == 1))
+        (!request.is_atomic || is_split || request.key_count() == 1))
       continue;
     const Instant ended = outcome == RedisOutcome::done ? timed.at : Instant::max();
     auto& [first_outcome, operation] =
         units
-            .try_emplace(request.is_atomic ? 0 : part.steps[0].key, outcome,
-                         RedisOperation{request.watched, batch.begun, ended, pipeline})
+            .try_emplace(is_split            ? i
+                         : request.is_atomic ? 0
+                                             : part.steps[0].key,
+                         outcome, RedisOperation{request.watched, batch.begun, ended, pipeline})
             .first->second;
     if (outcome != first_outcome) return unexpected(group, reply);
     operation.steps.insert(operation.steps.end(), part.steps.begin(), part.steps.end());

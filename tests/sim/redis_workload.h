@@ -11,23 +11,19 @@
 #include <memory>
 #include <set>
 
+#include "libkv/gateway/redis/redis_settings.h"
 #include "tests/sim/history.h"
 #include "tests/sim/redis_requests.h"
 
 namespace kv {
-
-/// The settings that decide which commands are atomic (ATOMICITY in kv-redis(8)).
-struct RedisAtomicity {
-  bool has_atomic_multi = true, is_always_atomic = false;
-};
 
 class RedisWorkload {
  public:
   /// Each of its keys begins with this.
   static constexpr BytesView kPrefix = "r:";
 
-  /// Violations go to `history`.
-  RedisWorkload(History& history, const RedisAtomicity& atomicity, uint64_t seed);
+  /// Violations go to `history`. The settings say which commands are atomic, and must outlive it.
+  RedisWorkload(History& history, const redis::RedisSettings& settings, uint64_t seed);
 
   /// Returns an empty pipeline while too many commands are in flight. `write_factor` scales the
   /// share of writes.
@@ -41,13 +37,16 @@ class RedisWorkload {
  private:
   struct Group {
     RedisKeys keys;
-    RedisHistory history = {};
+    RedisHistory history;
     unsigned elements = 0;  ///< The number that are in use.
     size_t in_flight = 0;   ///< At most this many operations are under way.
     bool expires = false;
     Instant last_used{};
     // Each group has a mix of its own, because some races need much of one thing.
     double writes = 0, scripts = 0, multis = 0, watches = 0, ttls = 0, pairs = 0, busiest = 0;
+    double each_keys = 0.05, pipelining = 0.25;
+    double triples = 0;    ///< The share of MULTIs on three keys.
+    bool empties = false;  ///< Its keys often lose their last element.
   };
   /// A command, a script, or MULTI with its commands and EXEC.
   struct Request {
@@ -62,7 +61,7 @@ class RedisWorkload {
     bool is_atomic = true;                ///< If not, it is atomic for each key.
     std::vector<RedisStep> watched = {};  ///< The reads that followed its WATCH.
     size_t reply_index = 0;
-    bool is_atomic_unless_split = false;
+    bool may_be_split = false;  ///< If it is too large, its parts then run one after the other.
 
     size_t key_count() const;
     size_t operations() const;
@@ -81,7 +80,7 @@ class RedisWorkload {
   redis::Arguments command_of(const Group& group, const Request::Part& part);
   void add_request(Batch* batch);
   void add_multi(Batch* batch, unsigned among, std::vector<RedisStep> watched);
-  void add_pair(Batch* batch);
+  void add_on_first_keys(Batch* batch, size_t count);
   void add_with_ttl(Batch* batch);
   void add_each_key(Batch* batch);
   void add_listing(Batch* batch);
@@ -95,7 +94,7 @@ class RedisWorkload {
   void unexpected(const Group& group, const redis::Reply& reply);
 
   History& history_;
-  const RedisAtomicity atomicity_;
+  const redis::RedisSettings& settings_;
   Random random_;
   std::deque<Group> groups_;
   std::array<Group*, 2> active_{};

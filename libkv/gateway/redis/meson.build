@@ -24,6 +24,7 @@ room_sources += files(
   'connection/request_parser.cc',
   'connection/server_info.cc',
   'execution/cache_expiry.cc',
+  'execution/command_sequence.cc',
   'execution/key_jobs.cc',
   'execution/key_listings.cc',
   'execution/key_operation.cc',
@@ -39,5 +40,4 @@ room_sources += files(
   'scripts/lua_sandbox.cc',
   'scripts/lua_text.cc',
   'scripts/script_commands.cc',
-  'scripts/script_keys.cc',
 )

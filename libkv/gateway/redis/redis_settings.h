@@ -15,12 +15,17 @@ struct RedisSettings {
   std::vector<std::string> databases = {};  ///< Keyspaces, by the number that SELECT takes.
   std::vector<std::string> caches = {};     ///< Those of them whose keys all expire.
   bool has_scripts = true;
-  bool has_atomic_multi = true;  ///< MULTI and MSET are transactions where they can be.
+  bool has_atomic_multi = true;
   Duration script_time = 2s;
-  bool is_always_atomic = false;  ///< Also MGET, MSET, DEL, EXISTS, and MULTI without WATCH.
+  bool is_always_atomic = false;  ///< No command is split, even if it is too large.
   size_t value_bytes_max = limits::value_bytes_max_default;
   Duration timeout = 5s;
 
+  /// If not, commands are atomic and ordered only for each key.
+  bool keeps_order() const { return has_atomic_multi || is_always_atomic; }
+  bool is_cache(const std::string& keyspace) const {
+    return std::ranges::count(caches, keyspace) > 0;
+  }
   size_t script_bytes_max() const {
     return std::max<size_t>(16U << 20, gateway.memory_bytes_max / 4);
   }

@@ -7,7 +7,8 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
+#include <utility>
+#include <vector>
 
 #include "libkv/gateway/redis/connection/key_counts.h"
 #include "libkv/gateway/redis/execution/key_queues.h"
@@ -29,7 +30,7 @@ struct RedisCounters {
   uint64_t misconfigured = 0;             ///< Errors with the code MISCONF.
   std::string last_misconfigured;
   std::array<uint64_t, kLimits.size()> limit_refusals{};  ///< By Limit.
-  /// MULTI and MSET on several keys that have run for each key on its own.
+  /// MULTI and MSET that were split, since they were too large for a transaction.
   uint64_t not_atomic_too_large = 0;
 };
 
@@ -47,7 +48,10 @@ struct SharedState {
   void advance() {
     for (const std::string& cache : settings.caches)
       if (!check_keyspace(cache)) queues.flushes().finish_abandoned(cache);
-    queues.advance();
+    do {
+      for (const auto& call : std::exchange(due, {})) call();
+      queues.advance();
+    } while (!due.empty());
   }
 
   const RedisSettings& settings;
@@ -64,9 +68,9 @@ struct SharedState {
   WorkBudget reserve{settings.gateway.memory_bytes_max / 64};
   Random random;
   KeyQueues queues;
+  /// Calls that advance() makes once.
+  std::vector<std::function<void()>> due;
   RecentTexts scripts{16u << 20};
-  /// The results of uses_only_declared_keys(), by a hash of the source.
-  std::unordered_map<uint64_t, bool> examined_scripts;
   KeyCountCache key_counts;
   RedisCounters counters;
   const Instant began;

@@ -11,8 +11,8 @@ class RedisHistoryTest : public ::testing::Test {
   using enum RedisStep::Verb;
   static constexpr int kUnknown = -1;
 
-  static bool fits(std::vector<RedisOperation> operations) {
-    RedisHistory history;
+  static bool fits(std::vector<RedisOperation> operations, bool keeps_order = true) {
+    RedisHistory history(keeps_order);
     for (RedisOperation& each : operations) history.add(std::move(each));
     return history.check().empty();
   }
@@ -52,11 +52,15 @@ TEST_F(RedisHistoryTest, NobodySeesHalfOfATransaction) {
   EXPECT_FALSE(fits({both, during(2, 3, {sees(0, 1)}), during(4, 5, {sees(1, 0)})}));
 }
 
-TEST_F(RedisHistoryTest, APipelineKeepsItsOrderOnlyForEachKey) {
+TEST_F(RedisHistoryTest, APipelineKeepsItsOrder) {
   const RedisOperation first = during(1, 9, {adds(0, 0)}, 7);
   EXPECT_FALSE(fits({first, during(1, 9, {sees(0, 0)}, 7)}));
   EXPECT_TRUE(fits({first, during(1, 9, {sees(0, 0)}, 8)}));
-  EXPECT_TRUE(fits({first, during(1, 9, {adds(1, 1)}, 7), during(2, 3, {sees(0, 0), sees(1, 2)})}));
+  const std::vector overtaken{first, during(1, 9, {adds(1, 1)}, 7),
+                              during(2, 3, {sees(0, 0), sees(1, 2)})};
+  EXPECT_FALSE(fits(overtaken));
+  EXPECT_TRUE(fits(overtaken, false));
+  EXPECT_FALSE(fits({during(1, kUnknown, {adds(0, 0)}, 7), during(1, 9, {adds(1, 1)}, 7)}));
 }
 
 TEST_F(RedisHistoryTest, AnExpiryDoesNotExcuseTheLossOfALaterValue) {

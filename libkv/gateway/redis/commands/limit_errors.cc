@@ -75,6 +75,11 @@ Reply too_many_keys_error(size_t keys_max) {
       "(redis.caches) may a script outside MULTI delete more, if it does not read them");
 }
 
+Reply too_many_bytes_error(size_t bytes_max) {
+  return limit_error("nothing was changed, because the written values are over the limit of " +
+                     std::to_string(bytes_max) + " bytes for a transaction");
+}
+
 Reply list_too_large_error() {
   return limit_error("the keys that the script lists or deletes do not fit into redis.memory");
 }

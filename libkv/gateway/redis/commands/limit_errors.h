@@ -36,8 +36,8 @@ inline constexpr std::array<LimitDescription, 10> kLimits = {{
     {"key_bytes", "no setting lifts it: use a hash of a long key, and no empty one"},
     {"value_bytes", "raise value_bytes_max on all members and in the gateway's file"},
     {"transaction_keys",
-     "use fewer keys at a time; a script may delete more keys only in "
-     "a cache (CACHES in kv-redis(8))"},
+     "use fewer keys at a time; only in a database of redis.caches is an MSET or MULTI split, "
+     "and may a script delete more keys"},
     {"transaction_bytes", "raise value_bytes_max on all members and in the gateway's file"},
     {"transaction_time", "no setting lifts it: send fewer commands in one MULTI"},
     {"script_time", "raise redis.script_time"},
@@ -60,6 +60,7 @@ bool is_size_error(const Reply& reply);
 Reply reply_too_large_error();
 Reply too_many_keys_error(size_t keys_max);
 Reply pattern_too_long_error();
+Reply too_many_bytes_error(size_t bytes_max);
 Reply list_too_large_error();
 
 }  // namespace kv::redis

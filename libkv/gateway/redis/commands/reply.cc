@@ -98,6 +98,19 @@ Reply cluster_error(Answer answer, const std::string& detail) {
   return Reply::error("TRYAGAIN the command was not carried out: " + why);
 }
 
+bool is_unknown(const Reply& reply) {
+  return reply.is_error() && reply.text.starts_with("UNKNOWN ");
+}
+
+bool is_unavailable(const Reply& reply) {
+  return reply.is_error() && reply.text.starts_with("TRYAGAIN ");
+}
+
+Reply behind_unknown_error() {
+  return cluster_error(Answer::unavailable,
+                       "it was pipelined behind a write whose outcome is unknown");
+}
+
 Reply misconfigured_error(const std::string& why) {
   return Reply::error("MISCONF " + why);
 }

@@ -56,6 +56,11 @@ void append_reply(std::string& out, const Reply& reply, bool resp3);
 /// Returns the error for a request that the cluster has not carried out. Its code is TRYAGAIN if
 /// nothing was stored, and UNKNOWN if a write may have been.
 Reply cluster_error(Answer answer, const std::string& detail);
+/// These return true for the errors UNKNOWN and TRYAGAIN.
+bool is_unknown(const Reply& reply);
+bool is_unavailable(const Reply& reply);
+/// Returns the error for a command that was pipelined behind a write with the error UNKNOWN.
+Reply behind_unknown_error();
 
 /// Returns the error for settings with which a database cannot be served. Its code is not ERR, so
 /// that phpredis throws.

@@ -122,6 +122,16 @@ Value decode_value(BytesView stored) {
   return std::string(stored);
 }
 
+size_t stored_bytes_of(const Value& value) {
+  return std::visit(
+      []<typename Type>(const Type& held) -> size_t {
+        if constexpr (std::is_same_v<Type, std::string>) return stored_bytes_of_string(held);
+        if constexpr (requires { held.stored_bytes(); }) return held.stored_bytes();
+        return 0;
+      },
+      value);
+}
+
 size_t decoded_bytes(const Value& value) {
   constexpr size_t kBytesForElement = 128;
   if (const auto* text = std::get_if<std::string>(&value)) return text->size();

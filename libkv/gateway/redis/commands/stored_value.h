@@ -26,6 +26,8 @@ std::string encode_value(const Value& value);
 /// Bytes that encode_value() has not made, as kv-put may store them, are a string.
 Value decode_value(BytesView stored);
 size_t stored_bytes_of_string(BytesView text);
+/// Returns the size of encode_value(), or 0 if the value does not exist.
+size_t stored_bytes_of(const Value& value);
 /// Estimates the memory of a decoded value.
 size_t decoded_bytes(const Value& value);
 /// Returns the reply of TYPE.

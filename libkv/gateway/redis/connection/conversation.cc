@@ -16,6 +16,7 @@ constexpr size_t kReadAheadBytes = 64u << 10;
 constexpr size_t kArgumentsMax = 1U << 20;
 constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
 constexpr Duration kTurnTimeMax = 2ms;
+constexpr Duration kBacklogPause = 100ms;
 
 /// Drops the front of a buffer once that is worth the copy. An empty buffer keeps little memory.
 void drop_taken(std::string& buffer, size_t& taken) {
@@ -37,8 +38,8 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
   const Reply& error = is_repeated ? reply.items[0] : reply;
   if (!error.is_error()) return;
   ++counters->errors;
-  counters->unknown += error.text.starts_with("UNKNOWN") ? 1 : 0;
-  counters->unavailable += error.text.starts_with("TRYAGAIN") ? 1 : 0;
+  counters->unknown += is_unknown(error) ? 1 : 0;
+  counters->unavailable += is_unavailable(error) ? 1 : 0;
   if (error.text.starts_with("MISCONF ")) {
     ++counters->misconfigured;
     counters->last_misconfigured = error.text.substr(0, 512);
@@ -47,8 +48,17 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
 
 }  // namespace
 
+/// A pipeline that did not fit into the input may have been cut between two commands. Its rest then
+/// arrives without a pause.
+bool Conversation::continues_pipeline() {
+  if (!backlog_seen_at_) return false;
+  const Instant now = shared_.link.now();
+  backlog_seen_at_ = now - *backlog_seen_at_ < kBacklogPause ? std::optional(now) : std::nullopt;
+  return backlog_seen_at_.has_value();
+}
+
 void Conversation::receive(BytesView bytes) {
-  if (slots_.empty() && output().empty() && !has_unbegun_input())
+  if (slots_.empty() && output().empty() && !has_unbegun_input() && !continues_pipeline())
     dispatcher_->note_replies_delivered();
   input_.append(bytes);
 }
@@ -178,11 +188,13 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 
 void Conversation::on_reply(uint64_t number, Reply reply) {
   count_errors(reply, &shared_.counters);
+  if (dispatcher_->is_in_doubt() && unparsed() >= kReadAheadBytes)
+    backlog_seen_at_ = shared_.link.now();
   if (reply.is_error()) {
     // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
     // succeeded.
     const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();
-    if (has_followers && reply.text.starts_with("TRYAGAIN "))
+    if (has_followers && is_unavailable(reply))
       reply.text.replace(0, reply.text.find(' '), "UNAVAILABLE");
   }
   window_ = std::clamp<size_t>(thresholds.redis_pipeline_bytes / reply.bytes(), 1,

@@ -145,17 +145,7 @@ Overlap Dispatcher::overlap_of(const Arguments& arguments) const {
   if (count > thresholds.redis_bulk_arguments) return Overlap::never;
   if (command == nullptr) return arguments.size() > 64 ? Overlap::costly : Overlap::freely;
   const bool runs = !transaction_ || command->in_transaction == InTransaction::runs;
-  if (!runs) return Overlap::freely;
-  return may_use_unknown_keys(arguments) ? Overlap::never : command->overlap;
-}
-
-/// The queues keep a pipeline's order only for keys that are named.
-bool Dispatcher::may_use_unknown_keys(const Arguments& arguments) const {
-  const auto may_use = [this](const Arguments& each) {
-    return may_use_undeclared_keys(each, shared_);
-  };
-  if (!transaction_) return may_use(arguments);
-  return is_word(arguments[0], "exec") && std::ranges::any_of(transaction_->commands, may_use);
+  return runs ? command->overlap : Overlap::freely;
 }
 
 size_t Dispatcher::work_bytes_of(const Arguments& arguments) const {
@@ -173,6 +163,7 @@ void Dispatcher::note_refusal(const Arguments& arguments) {
 }
 
 std::optional<Reply> Dispatcher::check_database(const std::string& keyspace) const {
+  if (sequence_->is_in_doubt()) return behind_unknown_error();
   if (!select_has_failed_) return shared_.check_keyspace(keyspace);
   return misconfigured_error(
       "no database is selected, because SELECT has failed: select another, or add a keyspace "
@@ -219,8 +210,7 @@ void Dispatcher::execute(Arguments arguments, Respond respond, Duration waited) 
     return respond(enqueue(std::move(arguments)));
   if (command != nullptr && command->later != nullptr)
     return (this->*command->later)(arguments, respond);
-  KeyJob job{id_, keyspace()};
-  job.should_be_atomic = name == "mset";
+  KeyJob job{keyspace()};
   job.parts.push_back(plan(std::move(arguments), nullptr));
   if (job.parts[0].steps.empty()) return respond(std::move(job.parts[0].reply));
   run(std::move(job), std::move(respond));
@@ -236,17 +226,15 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
   if (command.stateless != nullptr) return {.reply = command.stateless(arguments, shared_)};
   if (command.at_once != nullptr) return {.reply = (this->*command.at_once)(arguments)};
   // A script that declares no key runs even if the database is not served.
-  const bool may_use_keys = !check_database(keyspace()) || arguments[2] != "0";
+  const bool may_use_keys =
+      arguments[2] != "0" || sequence_->is_in_doubt() || !check_database(keyspace());
   return script_part(arguments, shared_, may_use_keys, script_time);
 }
 
 void Dispatcher::run(KeyJob job, Respond respond) {
   if (auto error = check_database(job.keyspace)) return respond(std::move(*error));
   job.waited = waited_;
-  job.must_be_atomic = shared_.settings.is_always_atomic;
-  job.should_be_atomic =
-      (job.should_be_atomic || job.is_transaction) && shared_.settings.has_atomic_multi;
-  run_job(std::move(job), shared_, std::move(respond));
+  sequence_->add(std::move(job), std::move(respond));
 }
 
 // Transactions.
@@ -344,7 +332,7 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
                                has_watch = watch.has_value()](Reply reply) {
     respond(reply_to_exec(std::move(reply), count, has_watch));
   };
-  KeyJob job{id_, keyspace(), {}, true};
+  KeyJob job{keyspace(), {}, true};
   const auto script_time = std::make_shared<Duration>();
   size_t reply_bytes = 0;
   for (Arguments& arguments : transaction->commands) {
@@ -355,6 +343,8 @@ void Dispatcher::on_exec(const Arguments& /*arguments*/, const Respond& respond)
     if (watch && watch->keyspace != keyspace() && !part.steps.empty())
       return respond(other_database_error());
   }
+  for (const JobPart& part : job.parts)
+    if (is_size_error(part.reply)) return respond_to_all(part.reply);
   if (watch) {
     job.keyspace = watch->keyspace;
     job.watched = watch->versions;
@@ -372,7 +362,11 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
       return respond(Reply::error("NOPERM keyspace " + each +
                                   " is protected or read-only: see kv-keyspace(1)"));
   }
-  const Walk walk{shared_, keyspaces.back(), id_, weak_from_this(), respond};
+  const auto on_reply = [sequence = sequence_, respond](Reply reply) {
+    if (is_unknown(reply)) sequence->begin_doubt();
+    respond(std::move(reply));
+  };
+  const Walk walk{shared_, keyspaces.back(), weak_from_this(), on_reply};
   keyspaces.pop_back();
   if (name == "scan") return scan_page(walk, arguments);
   if (name == "keys") return list_keys(walk, arguments[1]);

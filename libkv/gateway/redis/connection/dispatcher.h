@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "libkv/gateway/redis/execution/key_jobs.h"
+#include "libkv/gateway/redis/execution/command_sequence.h"
 #include "libkv/gateway/redis/execution/key_walks.h"
 
 namespace kv::redis {
 
 /// How a command may overlap with the others of its connection.
 enum class Overlap : uint8_t {
-  freely,  ///< Commands for one key still take effect in order.
+  freely,  ///< They still take effect in order.
   costly,  ///< The same, but only a few at a time.
   never,
 };
@@ -26,7 +26,10 @@ enum class Overlap : uint8_t {
 class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
  public:
   Dispatcher(SharedState& shared, uint64_t id)
-      : shared_(shared), id_(id), is_authenticated_(shared.settings.gateway.secret.empty()) {}
+      : shared_(shared),
+        id_(id),
+        sequence_(std::make_shared<CommandSequence>(shared, id)),
+        is_authenticated_(shared.settings.gateway.secret.empty()) {}
 
   Overlap overlap_of(const Arguments& arguments) const;
   /// Estimates the memory that the command takes until it is answered; 0 if that happens at once.
@@ -38,9 +41,12 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   /// The client has been sent the replies to all earlier commands before it sent the next one.
   void note_replies_delivered() {
     failed_watch_is_unseen_ = failed_watch_is_unseen_ && transaction_;
+    sequence_->end_doubt();
   }
 
   bool is_authenticated() const { return is_authenticated_; }
+  /// True while commands fail because they are behind a write with an unknown outcome.
+  bool is_in_doubt() const { return sequence_->is_in_doubt(); }
   bool speaks_resp3() const { return speaks_resp3_; }
   /// The connection is to be closed after the replies so far.
   bool has_quit() const { return has_quit_; }
@@ -73,7 +79,6 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
   std::optional<Reply> objection(const std::string& name, const Arguments& arguments) const;
   std::optional<Reply> check_database(const std::string& keyspace) const;
   std::optional<Reply> check_watch(const std::set<std::string>& added) const;
-  bool may_use_unknown_keys(const Arguments& arguments) const;
   void note_failed_watch(const Arguments& arguments);
   void finish_watch(WatchReads& reads);
   Reply enqueue(Arguments arguments);
@@ -100,6 +105,7 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher> {
 
   SharedState& shared_;
   const uint64_t id_;
+  const std::shared_ptr<CommandSequence> sequence_;
   bool is_authenticated_;
   unsigned wrong_passwords_ = 0;
   bool speaks_resp3_ = false;

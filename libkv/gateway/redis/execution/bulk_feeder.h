@@ -1,4 +1,4 @@
-// Starts the operations of a very large command a few at a time. Each then has the whole timeout
+// Starts the operations of a flush a few at a time. Each then has the whole timeout
 // for itself, and the commands of other connections need not wait behind all of them. After a
 // failure of the cluster the rest share one timeout, so that an outage ends the command soon.
 //
@@ -65,9 +65,8 @@ class BulkFeeder {
       --running.open;
       if (outcome.failure) {
         if (!running.failure) running.failure = outcome.failure;
-        const std::string& text = outcome.failure->text;
-        running.has_met_outage =
-            running.has_met_outage || text.starts_with("TRYAGAIN") || text.starts_with("UNKNOWN");
+        running.has_met_outage = running.has_met_outage || is_unavailable(*outcome.failure) ||
+                                 is_unknown(*outcome.failure);
       }
       if (done) done(std::move(outcome));
     };

@@ -19,9 +19,11 @@ std::vector<std::string> KeyStep::keys() const {
   return script ? arguments : distinct_keys(*command, arguments);
 }
 
-KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,
+KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& link,
                      size_t* reply_bytes) {
   constexpr Duration kOperationTimeMax = 500ms;
+  const std::vector<KeyStep>& steps = operation.steps;
+  const uint64_t refusals = keys.refusals();
   KeyOutcome outcome;
   const uint64_t writes = keys.writes();
   const bool has_several = steps.size() > 1;
@@ -34,20 +36,25 @@ KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLin
         link.processor_time() - used_before >= kOperationTimeMax)
       return {.failure = limit_error("the commands have taken over 500 ms, and were undone: "
                                      "send fewer at a time")};
-    if (bytes > kReplyBytesMax && !step.script && !step.command->writes) {
+    if (operation.is_run && bytes > 2 * thresholds.redis_pipeline_bytes)
+      return {.failure = reply_too_large_error()};
+    if (bytes > kReplyBytesMax && !step.may_write()) {
       outcome.replies.push_back(reply_too_large_error());
       continue;
     }
     Reply reply = run_step(step, keys);
-    if (keys.has_overflowed()) return {.failure = too_many_keys_error(keys.keys_max())};
+    if (auto error = keys.exceeded_limit()) return {.failure = std::move(error)};
+    if (operation.is_run && limit_of(reply)) return {.failure = std::move(reply)};
     if (bytes > kReplyBytesMax && reply.has_data()) reply = reply_too_large_error();
     bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
   }
+  if (operation.is_run && (keys.refusals() != refusals || keys.hides_creation()))
+    return {.failure = Reply::error("ERR the commands cannot take effect together")};
   // A MULTI on one key reports the error among its replies.
   const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);
   if (has_several && too_large != outcome.replies.end() &&
-      (keys.size() > 1 || std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys)))
+      (keys.size() > 1 || operation.has_script()))
     return {.failure = *too_large};
   outcome.has_written = keys.writes() != writes;
   outcome.listed_tags = keys.take_listed_tags();

@@ -24,10 +24,10 @@ struct KeyStep {
   const KeyCommand* command = nullptr;
   Arguments arguments = {};                   ///< For a script: the keys that it declares.
   std::function<Reply(KeySet&)> script = {};  ///< In place of a command.
-  bool may_use_undeclared_keys = false;
 
   /// True if it is a command for the one key in arguments[1].
   bool is_plain() const { return !script && command->spread != KeySpread::together; }
+  bool may_write() const { return script || command->writes; }
   /// Returns the keys that it names, each once.
   std::vector<std::string> keys() const;
 };
@@ -54,11 +54,17 @@ struct KeyOperation {
   KeyVersions watched = {};
   std::function<void(KeyOutcome)> done = {};  ///< It must not call the queues.
   bool has_waited_for_memory = false;         ///< For most of its time, before it was queued.
-  /// If it is set and the steps do not fit into a transaction, this is called in place of `done`.
-  /// The operations that it returns then run.
-  std::function<KeyOperations(std::vector<KeyStep>)> split = {};
+  /// Its steps are separate commands (command_sequence.h). It fails as a whole if one of them might
+  /// have another result alone.
+  bool is_run = false;
   /// It is a lone script in a cache. If it needs too many keys, its unread deletes may go first.
   bool may_delete_in_parts = false;
+
+  bool may_write() const { return std::ranges::any_of(steps, &KeyStep::may_write); }
+  /// A script may use keys that it does not declare.
+  bool has_script() const {
+    return std::ranges::any_of(steps, [](const KeyStep& step) { return step.script != nullptr; });
+  }
 };
 
 /// A keyspace's settings, as far as operations depend on them.
@@ -110,7 +116,7 @@ class WriteSize {
 
 /// Runs the steps, and adds the size of their replies to `reply_bytes`. After a failure the keys
 /// may be half changed, and must not be stored.
-KeyOutcome run_steps(const std::vector<KeyStep>& steps, KeySet& keys, ClusterLink& link,
+KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& link,
                      size_t* reply_bytes);
 
 /// Returns the bytes of the record's value. They are empty if it has none.

@@ -23,15 +23,10 @@ bool begins_by_overwriting(const KeyOperation& operation, const KeyState& absent
          overwrites(operation.steps.front(), absent);
 }
 
-bool may_write(const KeyOperation& operation) {
-  const auto writes = [](const KeyStep& step) { return step.script || step.command->writes; };
-  return std::ranges::any_of(operation.steps, writes);
-}
-
 /// Returns true if it may write a value that it must read first. Only such an operation takes over
 /// the place of a failed one in the line for memory.
 bool may_rewrite(const KeyOperation& operation, const KeyState& absent) {
-  return may_write(operation) && !begins_by_overwriting(operation, absent);
+  return operation.may_write() && !begins_by_overwriting(operation, absent);
 }
 
 }  // namespace
@@ -58,42 +53,31 @@ void KeyQueues::append(Queue& queue, Waiting&& waiting) {
   if (queue.waiting.size() == 1) go_on(queue);
 }
 
-/// Adds an operation on one key. It passes the line if it can.
+/// Adds an operation on one key. A read passes the line, unless its connection waits there.
 void KeyQueues::line_up(Queue& queue, Waiting&& waiting) {
-  if (queue.line.empty()) return append(queue, std::move(waiting));
-  const uint64_t connection = waiting.operation.connection;
-  const auto is_own = [connection](const Place& place) {
-    const Reservation* reservation = place.waiting.reservation;
-    return reservation != nullptr ? reservation->connections.contains(connection)
-                                  : place.waiting.operation.connection == connection;
+  const auto is_own = [connection = waiting.operation.connection](const Place& place) {
+    return place.waiting.operation.connection == connection;
   };
-  if (may_write(waiting.operation) || std::ranges::any_of(queue.line, is_own)) {
-    queue.line.push_back({std::move(waiting)});
-    return advance_line(queue);
-  }
-  if (queue.line.back().stalls_at) queue.line.back().waiting.reservation->is_passed = true;
-  append(queue, std::move(waiting));
+  if (queue.line.empty() ||
+      (!waiting.operation.may_write() && std::ranges::none_of(queue.line, is_own)))
+    return append(queue, std::move(waiting));
+  queue.line.push_back({std::move(waiting)});
+  advance_line(queue);
 }
 
 /// Lets the line go on up to the first reservation that may not be passed yet.
 void KeyQueues::advance_line(Queue& queue) {
   const Instant now = link_.now();
-  std::set<uint64_t> held_up;  // The connections that have an earlier place.
-  const auto is_held_up = [&held_up](uint64_t connection) { return held_up.contains(connection); };
   for (auto next = queue.line.begin(); next != queue.line.end();) {
     const auto place = next++;
     Reservation* reservation = place->waiting.reservation;
     if (reservation == nullptr) {
-      if (is_held_up(place->waiting.operation.connection) &&
-          !KV_PLANTED(redis_pass_own_transactions))
-        continue;
       append(queue, std::move(place->waiting));
       queue.line.erase(place);
       continue;
     }
-    if (!place->stalls_at && std::ranges::none_of(reservation->connections, is_held_up)) {
+    if (!place->stalls_at) {
       place->stalls_at = now + kStallTime;
-      reservation->is_passed = reservation->is_passed || place != queue.line.begin();
       append(queue, {.operation = {}, .reservation = reservation});
     }
     if (place->stalls_at > now) {
@@ -101,9 +85,15 @@ void KeyQueues::advance_line(Queue& queue) {
         stalls_.emplace(*place->stalls_at, queue.name);
       return;
     }
-    reservation->is_passed = true;
-    held_up.insert(reservation->connections.begin(), reservation->connections.end());
   }
+}
+
+bool KeyQueues::is_being_written(const std::string& keyspace, const std::string& key) const {
+  const auto found = queues_.find(keyspace + '\0' + key);
+  if (found == queues_.end()) return false;
+  const Queue& queue = found->second;
+  return !queue.line.empty() || queue.batch > 0 ||
+         (!queue.waiting.empty() && queue.waiting.front().operation.may_write());
 }
 
 void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation,
@@ -112,34 +102,11 @@ void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOper
   line_up(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
 }
 
-void KeyQueues::add_bulk(const std::string& keyspace, KeyOperations operations) {
-  const auto all = std::make_shared<KeyOperations>(std::move(operations));
-  const auto start = [this, keyspace](const std::string& key, KeyOperation operation,
-                                      Duration waited) {
-    line_up(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
-  };
-  bulks_.add({all->size(), [all](size_t i) { return std::move((*all)[i]); }, start});
-}
-
-/// The operations of a flush pass the lines, in which their own transaction may stand.
-void KeyQueues::run_past_lines(const std::string& keyspace, BulkFeeder::Bulk bulk) {
+void KeyQueues::add_bulk(const std::string& keyspace, BulkFeeder::Bulk bulk) {
   bulk.start = [this, keyspace](const std::string& key, KeyOperation operation, Duration waited) {
     append(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
   };
   bulks_.add(std::move(bulk));
-}
-
-/// Returns the last transaction of these keys, if it has no others and has not begun.
-KeyQueues::Reservation* KeyQueues::joinable(const std::string& keyspace,
-                                            const std::vector<std::string>& keys) {
-  const auto last_at = [&](const std::string& key) {
-    const Queue& queue = queue_of(keyspace, key);
-    return queue.line.empty() ? nullptr : queue.line.back().waiting.reservation;
-  };
-  Reservation* last = keys.empty() ? nullptr : last_at(keys[0]);
-  if (last == nullptr || last->is_passed || last->queues.size() != keys.size()) return nullptr;
-  if (last->turns == keys.size() && !KV_PLANTED(redis_join_running_transactions)) return nullptr;
-  return std::ranges::count(keys, last, last_at) == std::ssize(keys) ? last : nullptr;
 }
 
 void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
@@ -150,26 +117,30 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
 
 void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                                 KeyOperation operation, Instant deadline) {
-  Reservation* reservation = joinable(keyspace, keys);
-  const bool is_new = reservation == nullptr;
-  if (is_new) {
-    const KeyTransaction::Context context{limit_,   link_,        counters_, cursors_,
-                                          decoded_, list_memory_, flushes_};
-    reservation =
-        &reservations_.emplace_front(Reservation{{keyspace, keys, empty_state(keyspace), context}});
-    reservation->place = reservations_.begin();
-    reservation->task.owner = reservation;
-    reservation->task.keyspace = reservation->transaction.keyspace();
-  }
-  reservation->connections.insert(operation.connection);
+  const bool may_write = operation.may_write();
+  Shape shape(keyspace, keys, may_write);
+  if (const auto same = unbegun_.find(shape); same != unbegun_.end())
+    return same->second->transaction.add(std::move(operation), deadline);
+  const KeyTransaction::Context context{limit_,   link_,        counters_, cursors_,
+                                        decoded_, list_memory_, flushes_};
+  Reservation* reservation =
+      &reservations_.emplace_front(Reservation{{keyspace, keys, empty_state(keyspace), context}});
+  reservation->place = reservations_.begin();
+  reservation->task.owner = reservation;
+  reservation->task.keyspace = reservation->transaction.keyspace();
   reservation->transaction.add(std::move(operation), deadline);
-  if (keys.empty()) return go_on(*reservation);
-  if (!is_new) return;
+  if (!keys.empty()) reservation->unbegun = unbegun_.emplace(std::move(shape), reservation).first;
+  if (keys.empty() || !may_write) return go_on(*reservation);
   for (const std::string& key : keys) {
     Queue& queue = *reservation->queues.emplace_back(&queue_of(keyspace, key));
     queue.line.push_back({{.operation = {}, .reservation = reservation}});
     advance_line(queue);
   }
+}
+
+/// No operation may join a transaction whose snapshot could be older than that operation.
+void KeyQueues::close_to_others(Reservation& reservation) {
+  if (reservation.unbegun) unbegun_.erase(*std::exchange(reservation.unbegun, std::nullopt));
 }
 
 void KeyQueues::advance() {
@@ -196,6 +167,7 @@ void KeyQueues::on_deadline(Reservation& reservation, Instant now) {
 }
 
 void KeyQueues::begin(Reservation& reservation) {
+  if (!KV_PLANTED(redis_join_running_transactions)) close_to_others(reservation);
   Tasks::Task& task = reservation.task;
   const std::vector<std::string> claims = reservation.transaction.claims();
   for (const std::string& key : claims) {
@@ -223,20 +195,9 @@ void KeyQueues::begin(Reservation& reservation) {
 void KeyQueues::go_on(Reservation& reservation, Duration pause) {
   tasks_.release(reservation.task);
   KeyTransaction& transaction = reservation.transaction;
-  KeyOperations split = transaction.take_split();
-  for (auto& [key, operation] : split)
-    append(queue_of(transaction.keyspace(), key),
-           {std::move(operation), link_.now() + limit_.timeout});
-  if (!transaction.is_finished()) {
-    if (split.empty())
-      return tasks_.add_paused(reservation.task, transaction.deadline(), link_.now() + pause);
-    // Its other operations wait for those that were split.
-    reservation.turns = 0;
-    reservation.is_passed = true;
-    for (Queue* queue : reservation.queues)
-      append(*queue, {.operation = {}, .reservation = &reservation});
-    return;
-  }
+  if (!transaction.is_finished())
+    return tasks_.add_paused(reservation.task, transaction.deadline(), link_.now() + pause);
+  close_to_others(reservation);
   const auto is_its = [&reservation](const Place& place) {
     return place.waiting.reservation == &reservation;
   };
@@ -345,11 +306,11 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   const std::string key(queue.key());
   KeyState absent = empty_state(queue.keyspace());
   absent.now = state.now;
-  KeySet keys(std::move(absent), {std::ranges::any_of(steps, &KeyStep::may_use_undeclared_keys),
-                                  thresholds.redis_transaction_keys});
+  KeySet keys(std::move(absent),
+              {waiting.operation.has_script(), thresholds.redis_transaction_keys});
   keys.add(key, std::exchange(state, {}), true);
   keys.begin_undo();
-  waiting.outcome = run_steps(steps, keys, link_, reply_bytes);
+  waiting.outcome = run_steps(waiting.operation, keys, link_, reply_bytes);
   keys.end_undo(keys.has_guessed() || waiting.outcome.failure);
   state = std::move(keys.use(key));
   if (!keys.has_guessed()) return;
@@ -407,6 +368,8 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   request.tombstone = !state.exists();
   store_state(state, &request);
   request.condition = version ? ConditionKind::version : ConditionKind::none;
+  if (request.tombstone && KV_PLANTED(redis_delete_unconditionally))
+    request.condition = ConditionKind::none;
   request.version = version.value_or(Version());
   WriteSize size(request.value.size());
   for (size_t i = 0; i < queue.batch; ++i)

@@ -9,10 +9,10 @@
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
 //
-// An operation on several keys takes a place in the line of each, and runs as a KeyTransaction
-// once it is the first in all of them. It takes all places at once, so no two wait for each other.
-// Only its own connection must wait for it. The others' reads pass it at once. Their writes wait
-// for a moment, which saves conflicts, and then pass it, too.
+// An operation on several keys is a KeyTransaction. If it may write, it takes a place in the line
+// of each key, and runs once it is the first in all of them. It takes all places at once, so no two
+// wait for each other. The lines only save conflicts: reads pass them at once, and writes after a
+// moment. The operations of one connection on one key alone keep their order.
 // Scripts take turns to write an undeclared key, but only for one round each.
 //
 // Pure but for the link. Not thread-safe.
@@ -24,8 +24,8 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <variant>
@@ -64,9 +64,11 @@ class KeyQueues {
   /// `keys` has all that the operation names or watches, sorted and each once, and may be empty.
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                        KeyOperation operation, Duration waited);
-  /// Starts the operations bit by bit (bulk_feeder.h). Their connection must send nothing
-  /// meanwhile.
-  void add_bulk(const std::string& keyspace, KeyOperations operations);
+  /// Starts the operations of a flush bit by bit. They pass the lines, in which the flush's own
+  /// transaction may stand.
+  void add_bulk(const std::string& keyspace, BulkFeeder::Bulk bulk);
+  /// Returns true if an operation that may write the key is under way.
+  bool is_being_written(const std::string& keyspace, const std::string& key) const;
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
   Instant next_wake() const {
@@ -88,13 +90,16 @@ class KeyQueues {
   struct Reservation;
   using Tasks = TaskQueue<std::variant<Queue*, Reservation*>>;
 
+  /// The keyspace, the keys, and whether it may write. Transactions that agree in these can merge.
+  using Shape = std::tuple<std::string, std::vector<std::string>, bool>;
+  using Unbegun = std::map<Shape, Reservation*>;
+
   /// A transaction with its places in the queues.
   struct Reservation {
     KeyTransaction transaction;
     std::vector<Queue*> queues = {};
-    std::set<uint64_t> connections = {};  ///< Of its operations.
-    size_t turns = 0;        ///< So many of the queues have finished the operations before it.
-    bool is_passed = false;  ///< No operation may join it, since it would overtake earlier ones.
+    size_t turns = 0;  ///< So many of the queues have finished the operations before it.
+    std::optional<Unbegun::iterator> unbegun = {};
     Tasks::Task task = {};
     std::string awaited_claim = {};
     std::list<Reservation>::iterator place = {};  ///< In reservations_.
@@ -133,10 +138,9 @@ class KeyQueues {
   void append(Queue& queue, Waiting&& waiting);
   void line_up(Queue& queue, Waiting&& waiting);
   void advance_line(Queue& queue);
-  Reservation* joinable(const std::string& keyspace, const std::vector<std::string>& keys);
+  void close_to_others(Reservation& reservation);
   void add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                        KeyOperation operation, Instant deadline);
-  void run_past_lines(const std::string& keyspace, BulkFeeder::Bulk bulk);
   void on_deadline(Reservation& reservation, Instant now);
   void begin(Reservation& reservation);
   void go_on(Reservation& reservation, Duration pause = {});
@@ -164,14 +168,14 @@ class KeyQueues {
   /// A queue with waiting operations waits either for its turn, or for the cluster.
   std::unordered_map<std::string, Queue> queues_;
   std::list<Reservation> reservations_;
+  Unbegun unbegun_;
   Tasks tasks_;
   /// The claims of the rounds in flight, each with the transactions that wait for it.
   std::map<std::string, std::vector<Reservation*>> claims_;
   /// The names of the queues whose first reservation may be passed at that time.
   std::multimap<Instant, std::string> stalls_;
   BulkFeeder bulks_;
-  PartedFlushes flushes_{link_, stored_bytes_max_,
-                         std::bind_front(&KeyQueues::run_past_lines, this)};
+  PartedFlushes flushes_{link_, stored_bytes_max_, std::bind_front(&KeyQueues::add_bulk, this)};
   DecodedValues decoded_;
   WorkBudget list_memory_;
   ScanCursors cursors_;

@@ -98,20 +98,50 @@ Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments)
 }
 
 Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need) {
+  if (has_written_too_much_) return too_many_bytes_error(bytes_max());
   const bool reads_values = needs_value(command, arguments);
   const bool lists_tags = absent_.cache_ttl > Duration() && examines_tags(command);
+  std::vector<Entry*> entries;
   std::vector<KeyState*> states;
   for (const size_t position : key_positions(command, arguments)) {
     Entry* entry = find(arguments[position], need);
     if (entry == nullptr) return refusal();
     if (reads_values) need_value(entry);
     if (lists_tags) listed_tags_.insert(arguments[position]);
+    entries.push_back(entry);
     states.push_back(&entry->state);
   }
-  if (command.writes) {
-    for (KeyState* state : states) save(state);
-    if (command.spread == KeySpread::one) renew_tag(states[0]);
-  }
+  if (!command.writes) return run_on_states(command, arguments, states);
+  for (Entry* entry : entries) save(entry);
+  if (command.spread == KeySpread::one) renew_tag(states[0]);
+  Reply reply = run_on_states(command, arguments, states);
+  for (Entry* entry : entries) count_write(entry);
+  has_written_too_much_ = written_bytes_ > bytes_max();
+  if (has_written_too_much_) return too_many_bytes_error(bytes_max());
+  return reply;
+}
+
+void KeySet::count_write(Entry* entry) {
+  const size_t bytes = entry->state.writes > 0 ? stored_bytes_of(entry->state.value) : 0;
+  written_bytes_ += bytes - std::exchange(entry->written_bytes, bytes);
+  entry->has_existed = entry->has_existed || entry->state.exists();
+}
+
+std::optional<Reply> KeySet::exceeded_limit() const {
+  if (has_overflowed_) return too_many_keys_error(options_.keys_max);
+  if (has_written_too_much_) return too_many_bytes_error(bytes_max());
+  return std::nullopt;
+}
+
+bool KeySet::hides_creation() const {
+  return std::ranges::any_of(entries_, [](const auto& each) {
+    const Entry& entry = each.second;
+    return entry.was_missing && entry.has_existed && !entry.state.exists();
+  });
+}
+
+Reply KeySet::run_on_states(const KeyCommand& command, const Arguments& arguments,
+                            KeyStates states) {
   if (command.spread == KeySpread::together) return command.run_together(states, arguments);
   if (command.spread == KeySpread::one) return command.run(*states[0], arguments);
   std::vector<Reply> replies;
@@ -143,25 +173,28 @@ Reply KeySet::list(const Arguments& arguments) {
                                        : Reply::array({Reply::bulk("0"), Reply::array()});
 }
 
-void KeySet::save(KeyState* state) {
-  if (undo_.empty() || undo_.back().contains(state)) return;
-  Saved& saved = undo_.back()[state] = {{}, state->expiry, state->cache_expiry, state->writes};
+void KeySet::save(Entry* entry) {
+  if (undo_.empty() || undo_.back().contains(entry)) return;
+  const KeyState* state = &entry->state;
+  Saved& saved = undo_.back()[entry] = {{}, state->expiry, state->cache_expiry, state->writes};
   if (state->exists()) saved.value = encode_value(state->value);
 }
 
 void KeySet::end_undo(bool restores) {
-  std::map<KeyState*, Saved> level = std::move(undo_.back());
+  std::map<Entry*, Saved> level = std::move(undo_.back());
   undo_.pop_back();
   if (!restores) {
     if (!undo_.empty()) undo_.back().merge(level);
     return;
   }
   unread_deletes_.clear();  // Only a single script has any.
-  for (const auto& [state, saved] : level) {
+  for (const auto& [entry, saved] : level) {
+    KeyState* state = &entry->state;
     state->value = saved.value ? decode_value(*saved.value) : Value();
     state->expiry = saved.expiry;
     state->cache_expiry = saved.cache_expiry;
     state->writes = saved.writes;
+    count_write(entry);
   }
 }
 

@@ -53,7 +53,6 @@ class KeySet {
   const KeyState& absent() const { return absent_; }
   size_t size() const { return entries_.size(); }
   uint64_t writes() const;
-  size_t keys_max() const { return options_.keys_max; }
   const std::set<std::string>& unread_deletes() const { return unread_deletes_; }
   /// Returns the keys of a cache whose members were listed since the last call.
   std::vector<std::string> take_listed_tags() {
@@ -74,6 +73,11 @@ class KeySet {
   bool has_guessed() const { return has_guessed_; }
   /// True if more keys were required than a transaction may have.
   bool has_overflowed() const { return has_overflowed_; }
+  /// Returns an error once the run has needed more keys, or has written more bytes, than a
+  /// transaction may have. Nothing may then be stored.
+  std::optional<Reply> exceeded_limit() const;
+  /// True if a missing key was created and deleted again, which makes no new version.
+  bool hides_creation() const;
   /// Counts the commands that have failed because one of their keys could not be used.
   uint64_t refusals() const { return refusals_; }
   /// Returns the undeclared keys in the order of their need, as far as a transaction has room for
@@ -90,6 +94,8 @@ class KeySet {
     bool is_probed = false;
     bool needs_value = false;
     Need need = Need::none;
+    bool was_missing = !state.exists(), has_existed = false;
+    size_t written_bytes = 0;  ///< Its share of `written_bytes_`.
   };
   struct Saved {
     std::optional<std::string> value;  ///< Encoded, which is cheaper than a copy.
@@ -105,17 +111,20 @@ class KeySet {
   Reply refusal();
   Reply delete_keys(const KeyCommand& command, const Arguments& arguments);
   Reply run_on_entries(const KeyCommand& command, const Arguments& arguments, Need need);
-  void save(KeyState* state);
+  Reply run_on_states(const KeyCommand& command, const Arguments& arguments, KeyStates states);
+  void count_write(Entry* entry);
+  size_t bytes_max() const { return limits::transaction_bytes_for(absent_.stored_bytes_max); }
+  void save(Entry* entry);
 
   const KeyState absent_;
   const Options options_;
   std::map<std::string, Entry> entries_;
-  size_t declared_ = 0, unread_bytes_ = 0;
+  size_t declared_ = 0, unread_bytes_ = 0, written_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
   std::set<std::string> unread_deletes_, listed_tags_;
-  std::vector<std::map<KeyState*, Saved>> undo_;
+  std::vector<std::map<Entry*, Saved>> undo_;
   uint64_t refusals_ = 0;
-  bool has_guessed_ = false, has_overflowed_ = false;
+  bool has_guessed_ = false, has_overflowed_ = false, has_written_too_much_ = false;
 };
 
 }  // namespace kv::redis

@@ -15,13 +15,6 @@ namespace {
 /// likely to run in vain.
 constexpr size_t kUncommittableMax = 16;
 
-/// Returns true if the failure has stored nothing, and concerns the transaction, not one command.
-bool allows_split(const Reply& failure) {
-  // A cluster that wholly runs 0.6.0 may still have a keyspace without transactions.
-  return (limit_of(failure) && !is_size_error(failure)) ||
-         failure.text.find(" has no transactions: ") != std::string::npos;
-}
-
 }  // namespace
 
 void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
@@ -36,6 +29,14 @@ bool KeyTransaction::only_overwrites() const {
   return std::ranges::all_of(waiting_, [this](const Waiting& each) {
     const auto replaces = [this](const KeyStep& step) { return overwrites(step, absent_); };
     return each.operation.watched.empty() && std::ranges::all_of(each.operation.steps, replaces);
+  });
+}
+
+bool KeyTransaction::needs_no_values() const {
+  return std::ranges::all_of(waiting_, [](const Waiting& each) {
+    return std::ranges::none_of(each.operation.steps, [](const KeyStep& step) {
+      return step.script || needs_value(*step.command, step.arguments);
+    });
   });
 }
 
@@ -61,6 +62,7 @@ void KeyTransaction::begin_round(Duration waited, RoundCallbacks callbacks) {
     if (auto request = first_.listings->next_request()) return list_keys(std::move(*request));
   keys_ = first_.deletes_unread ? std::vector<std::string>() : declared_;
   keys_.insert(keys_.end(), first_.undeclared.begin(), first_.undeclared.end());
+  first_.probes = first_.probes || needs_no_values();
   has_snapshot_ = !keys_.empty() && !only_overwrites();
   has_snapshot_ ? read_snapshot(waited) : run_on(std::vector<msg::KeyRecord>(keys_.size()));
 }
@@ -102,6 +104,7 @@ void KeyTransaction::read_snapshot(Duration waited) {
 
 /// The values are too large together. Returns false if there is no way left to read fewer.
 bool KeyTransaction::reads_less() {
+  if (first().is_run) return false;
   if (!std::exchange(first_.probes, true)) return true;
   if (first_.undeclared.empty() || !(std::exchange(first_.keeps_unused_keys, false) ||
                                      std::exchange(first_.takes_optional_keys, false)))
@@ -227,7 +230,7 @@ size_t KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions,
     const KeyOperation& operation = each.operation;
     batch_.push_back(std::ranges::any_of(operation.watched, has_changed)
                          ? KeyOutcome{.is_aborted = true}
-                         : run_steps(operation.steps, keys, context_.link, &reply_bytes));
+                         : run_steps(operation, keys, context_.link, &reply_bytes));
     if (waiting_.size() == 1 || !hides_creation()) committable = batch_.size();
     if (runs_singly_ || batch_.size() == first_.batch_max ||
         batch_.size() - committable == kUncommittableMax || keys.has_guessed() ||
@@ -253,7 +256,9 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
     each.key = SharedBytes::copy_of(key);
     each.action = msg::TxnAction::check;
     each.version = versions.at(key);
-    if (has_snapshot_ && keys.is_used(key)) each.condition = ConditionKind::version;
+    const bool skips_check =
+        KV_PLANTED(redis_leave_third_key_unchecked) && request->keys.size() == 3;
+    if (has_snapshot_ && keys.is_used(key) && !skips_check) each.condition = ConditionKind::version;
     if (!keys.is_written(key)) continue;
     KeyState& state = keys.use(key);
     if (lacks_time(state)) return disputed_time_error();
@@ -399,12 +404,7 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
   if (outcome.failure && first_.deleted)
     outcome.failure = Reply::error(
         "UNKNOWN only some of the script's keys may have been deleted: " + outcome.failure->text);
-  if (outcome.failure && operation.split && allows_split(*outcome.failure)) {
-    for (auto& part : operation.split(std::move(operation.steps)))
-      split_.push_back(std::move(part));
-  } else {
-    operation.done(std::move(outcome));
-  }
+  operation.done(std::move(outcome));
   waiting_.pop_front();
   first_ = {};
 }

@@ -67,9 +67,6 @@ class KeyTransaction {
   void begin_round(Duration waited, RoundCallbacks callbacks);
   /// Fails the operations whose deadline has come. REQUIRES: no round is under way.
   void fail_overdue(Instant now, bool lacks_memory);
-  /// Returns the operations on single keys into which the last round has split larger ones. They
-  /// must run before the next round.
-  KeyOperations take_split() { return std::exchange(split_, {}); }
   /// Returns the undeclared keys that the next round is likely to write, each after its keyspace
   /// and a NUL.
   const std::vector<std::string>& claims() const { return first_.claims; }
@@ -102,6 +99,7 @@ class KeyTransaction {
   };
 
   bool only_overwrites() const;
+  bool needs_no_values() const;
   bool is_declared(const std::string& key) const;
   bool is_probed(const std::string& key) const;
   bool take_list_memory(size_t bytes);
@@ -134,7 +132,6 @@ class KeyTransaction {
   KeyState absent_;
   const Context context_;
   std::deque<Waiting> waiting_;
-  KeyOperations split_;
   bool runs_singly_ = false;
   Progress first_;
   uint64_t seed_ = 0;

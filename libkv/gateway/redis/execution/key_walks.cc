@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "libkv/gateway/redis/commands/pattern.h"
-#include "libkv/gateway/redis/execution/key_jobs.h"
 
 namespace kv::redis {
 
@@ -35,20 +34,21 @@ void delete_from(Walk walk, const std::string& from, std::vector<std::string> ot
   msg::ClientScan request = scan_request(walk.keyspace, {});
   request.from = from;
   read_page(walk, request, [walk, others = std::move(others)](const msg::ScanDone& page) {
-    const auto go_on = [walk, others, more = page.more, next = page.next](const Reply& deleted) {
-      if (deleted.is_error())
-        return walk.respond(Reply::error("UNKNOWN only some keys were deleted: " + deleted.text));
+    const auto go_on = [walk, others, more = page.more,
+                        next = page.next](const std::optional<Reply>& failure) {
+      if (failure)
+        return walk.respond(Reply::error("UNKNOWN only some keys were deleted: " + failure->text));
       if (more) return delete_from(walk, next, others);
       if (others.empty()) return walk.respond(Reply::ok());
       Walk further = walk;
       further.keyspace = others.back();
       delete_from(further, "", {others.begin(), others.end() - 1});
     };
-    Arguments arguments{"del"};
-    for (const msg::KeyRecord& found : page.records) arguments.emplace_back(found.key.view());
-    KeyJob job{walk.connection, walk.keyspace};
-    job.parts.push_back(part_of(*find_key_command("del"), std::move(arguments), walk.shared));
-    run_job(std::move(job), walk.shared, go_on);
+    const auto make = [records = page.records](size_t index) {
+      const std::string key(records[index].key.view());
+      return std::pair(key, KeyOperation{.steps = {{find_key_command("del"), {"del", key}}}});
+    };
+    walk.shared.queues.add_bulk(walk.keyspace, {page.records.size(), make, {}, go_on});
   });
 }
 

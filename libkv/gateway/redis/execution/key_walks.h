@@ -13,7 +13,6 @@ namespace kv::redis {
 struct Walk {
   SharedState& shared;
   std::string keyspace;
-  uint64_t connection = 0;
   std::weak_ptr<void> asker;  ///< A walk that only reads ends early once this has gone.
   Respond respond;
 };

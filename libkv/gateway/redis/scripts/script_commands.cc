@@ -2,10 +2,8 @@
 
 #include <set>
 
-#include "libkv/base/hash.h"
 #include "libkv/gateway/redis/scripts/lua_sandbox.h"
 #include "libkv/gateway/redis/scripts/lua_text.h"
-#include "libkv/gateway/redis/scripts/script_keys.h"
 
 namespace kv::redis {
 
@@ -44,21 +42,6 @@ std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
 
 }  // namespace
 
-bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared) {
-  constexpr size_t kExaminedScriptsMax = 65'536;
-  const BytesView name = arguments[0];
-  if (arguments.size() < 3 || !is_word(name.substr(0, 4), "eval")) return false;
-  const bool is_by_hash = is_word(name.substr(4, 3), "sha");
-  const RecentTexts::Text loaded =
-      is_by_hash ? shared.scripts.find(lower_case(arguments[1])) : nullptr;
-  if ((is_by_hash && !loaded) || arguments[1].size() > kScriptBytesMax) return true;
-  const std::string& source = loaded ? *loaded : arguments[1];
-  if (shared.examined_scripts.size() == kExaminedScriptsMax) shared.examined_scripts.clear();
-  const auto [entry, is_new] = shared.examined_scripts.try_emplace(hash64(source));
-  if (is_new) entry->second = uses_only_declared_keys(source);
-  return !entry->second;
-}
-
 JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_use_keys,
                     const std::shared_ptr<Duration>& spent) {
   if (!shared.settings.has_scripts) return {.reply = scripts_are_off()};
@@ -88,15 +71,12 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_us
     *spent += link.processor_time() - used_before;
     return reply;
   };
-  const bool may_use_others = may_use_keys && may_use_undeclared_keys(arguments, shared);
   JobPart part;
-  if (declared.empty() && !may_use_others) {
+  if (!may_use_keys) {
     KeySet none(shared.queues.empty_state({}), {});
     part.reply = run(none);
   } else {
-    part.steps.push_back({.arguments = {declared.begin(), declared.end()},
-                          .script = run,
-                          .may_use_undeclared_keys = may_use_others});
+    part.steps.push_back({.arguments = {declared.begin(), declared.end()}, .script = run});
   }
   return part;
 }

@@ -12,9 +12,6 @@ namespace kv::redis {
 JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_use_keys,
                     const std::shared_ptr<Duration>& spent);
 
-/// Returns true for a call of a script, unless script_keys.h finds that it uses only declared keys.
-bool may_use_undeclared_keys(const Arguments& arguments, SharedState& shared);
-
 Reply script_command(const Arguments& arguments, SharedState& shared);
 
 }  // namespace kv::redis

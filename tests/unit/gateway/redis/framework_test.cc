@@ -25,7 +25,7 @@ class FrameworkTest : public KeyTransactionTest {
     auto other = std::make_shared<Conversation>(shared_, ++connections_, [] {});
     other->receive(lines + "\n");
     other->advance();
-    shared_.queues.advance();
+    shared_.advance();
     return other;
   }
   void store_entries(int count, const std::string& value = "old") {
@@ -128,29 +128,6 @@ TEST_F(FrameworkTest, AnMsetIsOneTransactionWithoutASnapshot) {
   EXPECT_EQ(cluster_.values.size(), 1024U);
   EXPECT_EQ(shared_.queues.counters().transactions, 1U);
   EXPECT_EQ(shared_.queues.counters().snapshots, 0U);
-}
-
-TEST_F(FrameworkTest, AnMsetThatCannotBeAtomicStillWorksAndIsCounted) {
-  EXPECT_EQ(run_long("mset" + entry_names(1025, " v")), "+OK");
-  EXPECT_EQ(cluster_.values.size(), 1025U);
-  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
-  settings_.has_atomic_multi = false;
-  EXPECT_EQ(run("mset a 1 b 2"), "+OK");
-  EXPECT_EQ(shared_.queues.counters().transactions, 0U);
-  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
-}
-
-TEST_F(FrameworkTest, AMultiWithTooManyBytesIsSplitAndKeepsItsPlaceInThePipeline) {
-  widen_window();
-  store_entries(5, std::string(1'000'000, 'x'));
-  std::string appends;
-  for (int i = 1; i <= 5; ++i) appends += "append entry:" + std::to_string(i) + " y\n";
-  const std::string replies =
-      run("multi\n" + appends + "exec\nmset" + entry_names(5, " z") + "\nget entry:1");
-  EXPECT_TRUE(replies.ends_with("*5 :1000001 :1000001 :1000001 :1000001 :1000001 +OK z"))
-      << replies;
-  EXPECT_EQ(cluster_.values["entry:5"], "z");
-  EXPECT_EQ(shared_.counters.not_atomic_too_large, 1U);
 }
 
 TEST_F(FrameworkTest, AMultiThatOverwritesItsOneKeyMayRunAScriptOnOthers) {
@@ -460,13 +437,11 @@ TEST_F(FrameworkTest, OtherConnectionsPassATransactionThatWaits) {
 TEST_F(FrameworkTest, AVeryLargeDeleteTakesItsTimeAndLetsOthersIn) {
   store_entries(3000);
   send("del" + entry_names(3000));
-  EXPECT_LE(cluster_.sent.size(), 256U);
   const auto reader = start_other("exists other");
   step();
   EXPECT_EQ(reader->output(), ":0\r\n");
   const Instant began = cluster_.time;
-  for (; !cluster_.sent.empty(); step())
-    std::rotate(cluster_.sent.begin(), cluster_.sent.begin() + 1, cluster_.sent.end());
+  for (; !cluster_.sent.empty(); step()) cluster_.time += 1s;
   EXPECT_GT(cluster_.time - began, settings_.timeout);
   EXPECT_EQ(finish(), ":3000");
 }

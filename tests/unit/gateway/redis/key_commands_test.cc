@@ -7,7 +7,6 @@
 
 #include "libkv/gateway/redis/commands/pattern.h"
 #include "libkv/gateway/redis/scripts/lua_sandbox.h"
-#include "libkv/gateway/redis/scripts/script_keys.h"
 
 namespace kv::redis {
 namespace {
@@ -173,30 +172,6 @@ TEST_F(KeyCommandsTest, ATableIsAlwaysEncodedAsTheSameBytes) {
   for (const char* encode : {"return cjson.encode", "return cmsgpack.pack"})
     EXPECT_EQ(eval(encode + table + ":gsub('%A', '')"),
               "$30\r\nantbeecatdogelkfoxhenowlpigyak\r\n");
-}
-
-TEST(ScriptKeys, OnlyAScriptThatPlainlyUsesItsDeclaredKeysPasses) {
-  for (const char* source :
-       {"return redis.call('time')", "redis.call('DEL', unpack(KEYS)) -- redis.call('del', 'x')",
-        "if redis.call(\"get\", KEYS[1]) == ARGV[1] then redis.pcall('del', KEYS[1], KEYS[2]) end",
-        "local key = KEYS[1] local n = redis.call('incr', key) if key ~= n then t[key] = 1 end",
-        "for i, key in ipairs(KEYS) do redis.call('set', key, ARGV[i]) end return #KEYS"})
-    EXPECT_TRUE(uses_only_declared_keys(source)) << source;
-  for (const char* source :
-       {"redis.call('get', 'x')", "redis.call('get', KEYS[1] .. ':x')",
-        "redis.call('del', KEYS[1], ARGV[1])", "redis.call(ARGV[1], KEYS[1], 'x')",
-        "redis.call('g' .. 'et', 'x')", "local call = redis.call", "local r = redis",
-        "pcall(redis.call, 'get', 'x')", "KEYS[1] = 'x'", "KEYS[1], t.a = 'x'",
-        "table.insert(KEYS, 'x')", "x = [[']] redis.call(\"get\", 1) --'",
-        "x = '--' redis.call('get', x)"})
-    EXPECT_FALSE(uses_only_declared_keys(source)) << source;
-  for (const std::string binding :
-       {"key = key .. 'x'", "key = KEYS[1] .. 'x'", "key = KEYS[2] or 'x'", "key, t[i + 1] = 'x'",
-        "a, key = KEYS[1], 'x'", "for _, key in ipairs(ARGV) do", "for key in ipairs(KEYS) do",
-        "local function f(a, key)"})
-    EXPECT_FALSE(
-        uses_only_declared_keys("local key = KEYS[1] " + binding + " redis.call('get', key)"))
-        << binding;
 }
 
 TEST(Patterns, MatchAsRedisDoes) {

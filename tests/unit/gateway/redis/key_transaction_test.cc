@@ -137,7 +137,7 @@ TEST_F(KeyTransactionTest, CommandsThatCreateAndDeleteAKeyStillShareCommits) {
 
 TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {
   run("rpush a x y");
-  send("rpoplpush a b\nrenamenx a b");
+  send("rpoplpush a b\nexists a b");
   step();
   step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
   EXPECT_EQ(finish(), "-UNKNOWN -TRYAGAIN");
@@ -236,7 +236,7 @@ class OverloadTest : public KeyTransactionTest {
     clients_.push_back(client);
     client->receive(line + "\n");
     client->advance();
-    shared_.queues.advance();
+    shared_.advance();
     return client;
   }
   void answer_oldest(Answer answer = Answer::ok) {
@@ -246,7 +246,7 @@ class OverloadTest : public KeyTransactionTest {
     if (std::holds_alternative<msg::ClientGet>(request)) failed = msg::GetDone();
     std::visit([answer](auto& each) { each.answer = answer; }, failed);
     done(answer == Answer::ok ? cluster_.carry_out(request) : failed);
-    shared_.queues.advance();
+    shared_.advance();
   }
   void answer_all() {
     while (!cluster_.sent.empty()) answer_oldest();
@@ -267,7 +267,7 @@ class OverloadTest : public KeyTransactionTest {
     const Instant end = cluster_.time + time;
     while (shared_.queues.next_wake() <= end) {
       cluster_.time = shared_.queues.next_wake();
-      shared_.queues.advance();
+      shared_.advance();
     }
     cluster_.time = end;
   }
@@ -308,6 +308,7 @@ TEST_F(OverloadTest, ScriptsThatNameTheirKeysByChanceGetTheirMemory) {
 
 TEST_F(OverloadTest, CommandsWaitForTheWindowOfTheirOwnKeyspaceOnly) {
   cluster_.window = 10;
+  settings_.has_atomic_multi = false;
   const auto client = start(store_many(1));
   for (int i = 0; i < 250; ++i) answer_oldest();
   EXPECT_EQ(cluster_.sent.size(), 10u);
@@ -315,7 +316,7 @@ TEST_F(OverloadTest, CommandsWaitForTheWindowOfTheirOwnKeyspaceOnly) {
   get.steps.push_back({find_key_command("get"), {"get", "k"}});
   get.done = [](const KeyOutcome&) {};
   shared_.queues.add("other", "k", std::move(get));
-  shared_.queues.advance();
+  shared_.advance();
   EXPECT_EQ(cluster_.sent.size(), 11u);
   answer_all();
   EXPECT_EQ(client->output(), ":500\r\n");
@@ -345,16 +346,13 @@ TEST_F(OverloadTest, ReadsAndOverwritesDoNotInheritTheWaitOfAFailedRewrite) {
   EXPECT_EQ(write->output(), "+OK\r\n");
 }
 
-TEST_F(OverloadTest, AReadOfSeveralKeysDoesNotInheritTheWaitOfAFailedTransaction) {
+TEST_F(OverloadTest, AReadOfSeveralKeysDoesNotWaitForATransactionOnThem) {
   cluster_.store("c", std::string(1'000'000, 'x'));
   for (const char* line : {"setrange a 1000000 x", "setrange b 1000000 x", "get d", "copy c d"})
     start(line);
   pass(1s);
   const auto read = start("sunion c d");
-  for (int i = 0; i < 3; ++i) answer_oldest();
   step();
-  pass(4s);
-  while (cluster_.sent.size() > 2) step();
   EXPECT_TRUE(read->output().starts_with("-WRONGTYPE"));
 }
 
@@ -440,7 +438,7 @@ TEST_F(OverloadTest, TheWaitForAShareOfMemoryCountsTowardsTheTimeout) {
     cluster_.time += 4s;
     all.reset();
     client->advance();
-    shared_.queues.advance();
+    shared_.advance();
     EXPECT_EQ(time_of_oldest(), 2250ms);
     answer_all();
   }
@@ -454,8 +452,10 @@ TEST_F(OverloadTest, ACommandThatGetsItsMemoryTooLateNamesTheSetting) {
       cluster_.time += wait;
       all.reset();
       client->advance();
+      cluster_.window = 0;
+      shared_.advance();
       cluster_.time += 1ms;
-      shared_.queues.advance();
+      shared_.advance();
       EXPECT_TRUE(client->output().ends_with("redis.memory\r\n")) << client->output();
     }
 }

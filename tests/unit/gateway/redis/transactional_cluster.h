@@ -43,8 +43,10 @@ class TransactionalCluster final : public ClusterLink {
       return apply(
           {{put->key, action, put->value, {}, put->expires_at, put->condition, put->version}});
     }
+    const msg::PutDone read = apply({{std::get<msg::ClientGet>(request).key}});
     msg::GetDone done;
-    done.record = apply({{std::get<msg::ClientGet>(request).key}}).records[0].record;
+    done.answer = read.answer;
+    if (read.answer == Answer::ok) done.record = read.records[0].record;
     return done;
   }
 
@@ -52,6 +54,7 @@ class TransactionalCluster final : public ClusterLink {
   std::map<std::string, std::string> values;
   std::map<std::string, WallTime> expiries;  ///< Only those that were given as moments.
   std::set<std::string> held;                ///< The keys of the present hold.
+  std::set<std::string> unavailable;
   size_t window = 1024;
   bool is_full = false;  ///< No key can be created.
   Instant time{1h};
@@ -81,6 +84,8 @@ class TransactionalCluster final : public ClusterLink {
         done.answer = Answer::denied;
         done.detail = size_limit_text(Keyspace());
       }
+    for (const msg::TxnKey& each : keys)
+      if (unavailable.contains(std::string(each.key.view()))) done.answer = Answer::unavailable;
     if (done.answer != Answer::ok) return done;
     size_t bytes = 0;
     for (const msg::TxnKey& each : keys) {
@@ -124,7 +129,7 @@ class KeyTransactionTest : public ::testing::Test {
   void advance() {
     cluster_.time += 1ms;
     client_->advance();
-    shared_.queues.advance();
+    shared_.advance();
   }
   /// Carries out the newest request first, which brings out faults of order.
   void step(const std::function<void(ClientReply&)>& before_delivery = [](auto&) {}) {

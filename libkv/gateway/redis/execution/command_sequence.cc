@@ -1,0 +1,302 @@
+#include "libkv/gateway/redis/execution/command_sequence.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
+
+namespace kv::redis {
+
+namespace {
+
+bool is_script(const KeyStep& step) {
+  return step.script != nullptr;
+}
+
+bool lists_tags(const KeyStep& step) {
+  return examines_tags(*step.command);
+}
+
+}  // namespace
+
+bool CommandSequence::Unit::may_write() const {
+  return std::ranges::any_of(steps(), &KeyStep::may_write);
+}
+
+std::vector<std::string> CommandSequence::Unit::keys() const {
+  std::vector<std::string> all;
+  for (const auto& [key, version] : job->watched()) all.push_back(key);
+  for (const KeyStep& step : steps()) {
+    if (step.is_plain()) {
+      all.push_back(step.arguments[1]);
+    } else {
+      std::ranges::move(step.keys(), std::back_inserter(all));
+    }
+  }
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  return all;
+}
+
+void CommandSequence::add(KeyJob job, Respond respond) {
+  const auto running = std::make_shared<RunningJob>(std::move(job), shared_, std::move(respond));
+  const Unit whole{running, running->all()};
+  if (whole.steps().empty() && running->watched().empty()) {
+    running->finish({}, {});
+    return;
+  }
+  const bool is_unordered =
+      !shared_.settings.keeps_order() ||
+      (KV_PLANTED(redis_reorder_pipelines) && whole.range.size() == 1) ||
+      (KV_PLANTED(redis_tear_reads) && !running->is_transaction() && !whole.may_write());
+  if (is_unordered && running->is_separable()) {
+    for (const StepRange range : running->split(true)) waiting_.push_back({running, range, true});
+  } else {
+    waiting_.push_back(whole);
+  }
+  advance_later();
+}
+
+/// The callbacks of operations must not call the queues.
+void CommandSequence::advance_later() {
+  if (!std::exchange(is_due_, true))
+    shared_.due.emplace_back([self = shared_from_this()] { self->advance(); });
+}
+
+void CommandSequence::advance() {
+  is_due_ = false;
+  if (!unavailable_run_.empty()) return find_unavailable_keys(std::exchange(unavailable_run_, {}));
+  while (!waiting_.empty()) {
+    const Unit& first = waiting_.front();
+    // A split command ends with its first failure, so that an outage costs it only one timeout.
+    if (is_in_doubt_ || first.job->has_failed()) {
+      fail(first, is_in_doubt_ ? behind_unknown_error() : first.job->error_for_the_rest());
+      run_singly_ -= std::min<size_t>(run_singly_, 1);
+      waiting_.pop_front();
+      continue;
+    }
+    const bool may_overlap =
+        is_unordered_ && first.is_unordered && in_flight_ < thresholds.redis_bulk_keys_at_once;
+    if (in_flight_ > 0 && !may_overlap) return;
+    is_unordered_ = first.is_unordered;
+    const auto end = waiting_.begin() + static_cast<ptrdiff_t>(run_length());
+    Run run(std::move_iterator(waiting_.begin()), std::move_iterator(end));
+    waiting_.erase(waiting_.begin(), end);
+    run_singly_ -= std::min<size_t>(run_singly_, 1);
+    start(std::move(run));
+  }
+}
+
+// Choosing a run.
+
+bool CommandSequence::may_share_run(const Unit& first, const Unit& next) const {
+  if (first.job->keyspace() != next.job->keyspace()) return false;
+  for (const Unit* unit : {&first, &next})
+    if (unit->is_unordered || !unit->job->watched().empty()) return false;
+  if (shared_.queues.facts_of(first.job->keyspace()).cache_ttl == Duration()) return true;
+  // A command that lists a tag first finishes its flushes, which later commands must see.
+  return std::ranges::none_of(first.steps(), is_script) &&
+         std::ranges::none_of(next.steps(), is_script) &&
+         std::ranges::any_of(first.steps(), lists_tags) ==
+             std::ranges::any_of(next.steps(), lists_tags);
+}
+
+/// Returns how many of the waiting units are to form the next run.
+size_t CommandSequence::run_length() const {
+  const Unit& first = waiting_.front();
+  if (waiting_.size() == 1 || run_singly_ > 0 || !may_share_run(first, waiting_[1])) return 1;
+  // In its queue, a busy key's commands share a put with those of other connections. Transactions
+  // would have to take turns at it, which pays only for long ones.
+  const bool avoids_busy_keys = waiting_.size() < thresholds.redis_long_run;
+  const auto is_busy = [&](const std::string& key) {
+    return shared_.queues.is_being_written(first.job->keyspace(), key);
+  };
+  std::set<std::string> keys;
+  size_t length = 0, bytes = 0, on_first_keys = 0, round_trips = 0;
+  bool has_busy_key = false, writes = false, needs_transaction = false;
+  std::vector<std::string> previous_keys;
+  for (; length < std::min(waiting_.size(), run_length_max_); ++length) {
+    const Unit& unit = waiting_[length];
+    if (length > 0 && (!may_share_run(first, unit) || unit.job->has_failed())) break;
+    for (const KeyStep& step : unit.steps()) bytes += bytes_of(step.arguments);
+    std::vector<std::string> own = unit.keys();
+    const size_t keys_before = keys.size();
+    keys.insert(own.begin(), own.end());
+    if (keys.size() > keys_before) {
+      has_busy_key = has_busy_key || (avoids_busy_keys && std::ranges::any_of(own, is_busy));
+      if (length > 0 && (has_busy_key || keys.size() > thresholds.redis_transaction_keys)) break;
+      if (on_first_keys == 0) on_first_keys = length;
+    }
+    if (length > 0 && bytes > (keys.size() > 1 ? thresholds.redis_run_bytes : SIZE_MAX)) break;
+    writes = writes || unit.may_write();
+    needs_transaction = needs_transaction || own.size() != 1;
+    round_trips += own != previous_keys ? 1 : 0;
+    previous_keys = std::move(own);
+  }
+  const size_t round_trips_min =
+      writes ? thresholds.redis_writing_run_min : thresholds.redis_reading_run_min;
+  const bool pays = needs_transaction || round_trips >= round_trips_min;
+  return pays || on_first_keys == 0 ? length : on_first_keys;
+}
+
+void CommandSequence::start(Run run) {
+  const Unit first = run.front();
+  const RunningJob& job = *first.job;
+  const bool is_lone_step = run.size() == 1 && first.range.size() == 1;
+  KeyOperation operation{.connection = connection_, .watched = job.watched()};
+  operation.is_run = run.size() > 1;
+  operation.may_delete_in_parts = is_lone_step && first.steps()[0].script &&
+                                  !job.is_transaction() &&
+                                  shared_.queues.facts_of(job.keyspace()).cache_ttl > Duration();
+  std::vector<std::string> keys;
+  for (const Unit& unit : run) std::ranges::move(unit.keys(), std::back_inserter(keys));
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  if (operation.may_delete_in_parts && keys.size() > thresholds.redis_bulk_arguments) keys.clear();
+  if (keys.size() > thresholds.redis_transaction_keys)
+    return on_failure(std::move(run), too_many_keys_error(thresholds.redis_transaction_keys));
+  for (const Unit& unit : run) {
+    for (KeyStep& step : unit.steps()) {
+      // A lone step is never redone, so it needs no copy.
+      if (is_lone_step) {
+        operation.steps.push_back({step.command, std::move(step.arguments), step.script});
+      } else {
+        operation.steps.push_back(step);
+      }
+    }
+  }
+  // A run leaves half of the time for redoing it.
+  const Duration waited = std::max(job.is_split() ? Duration() : job.waited(),
+                                   operation.is_run ? shared_.settings.timeout / 2 : Duration());
+  operation.done = [self = shared_from_this(), run = std::move(run)](KeyOutcome outcome) mutable {
+    self->on_outcome(std::move(run), std::move(outcome));
+  };
+  ++in_flight_;
+  if (keys.size() == 1)
+    return shared_.queues.add(job.keyspace(), keys[0], std::move(operation), waited);
+  shared_.queues.add_transaction(job.keyspace(), keys, std::move(operation), waited);
+}
+
+// Outcomes.
+
+void CommandSequence::end_operation() {
+  --in_flight_;
+  if (!waiting_.empty() || !unavailable_run_.empty()) advance_later();
+}
+
+void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
+  if (outcome.failure) {
+    on_failure(std::move(run), *outcome.failure);
+    return end_operation();
+  }
+  if (outcome.listed_tags.empty() || KV_PLANTED(redis_pass_flushes))
+    return finish(run, std::move(outcome));
+  // A tag that looks flushed must have no entries left when the client learns of it.
+  const std::string& keyspace = run.front().job->keyspace();
+  const std::vector<std::string> tags = std::move(outcome.listed_tags);
+  const auto on_flushed = [self = shared_from_this(), run,
+                           outcome = std::move(outcome)](const std::optional<Reply>& failure) {
+    if (!failure) return self->finish(run, outcome);
+    self->on_failure(
+        run, Reply::error(std::string(outcome.has_written ? "UNKNOWN" : "TRYAGAIN") +
+                          " an earlier flush of this tag may be unfinished: " + failure->text));
+    self->end_operation();
+  };
+  shared_.queues.flushes().finish_for(keyspace, tags, on_flushed);
+}
+
+void CommandSequence::finish(const Run& run, KeyOutcome outcome) {
+  run_length_max_ = std::min(run_length_max_ + run_length_max_ / 8 + 1, kRunLengthMax);
+  if (outcome.is_aborted) {
+    run.front().job->abort();
+  } else {
+    std::span<Reply> replies = outcome.replies;
+    for (const Unit& unit : run) {
+      if (unit.job->finish(unit.range, replies.first(unit.range.size()))) begin_doubt();
+      replies = replies.subspan(unit.range.size());
+    }
+  }
+  end_operation();
+}
+
+void CommandSequence::on_failure(Run run, const Reply& error) {
+  if (is_unknown(error)) {
+    const Reply for_reads = cluster_error(Answer::unavailable, "a write beside it has failed");
+    for (const Unit& unit : run) fail(unit, unit.may_write() ? error : for_reads);
+    return;
+  }
+  const Unit first = run.front();
+  if (run.size() > 1) {
+    if (is_unavailable(error)) {
+      unavailable_run_ = std::move(run);
+      return;
+    }
+    // A script that uses up its time must not do so in one run after another.
+    if (limit_of(error) == Limit::script_time) run_singly_ = run.size();
+    run_length_max_ = run.size() / 2;
+    return put_back(std::move(run));
+  }
+  if (!first.job->splits_after(error)) return fail(first, error);
+  if (first.job->is_all_or_nothing()) ++shared_.counters.not_atomic_too_large;
+  Run parts;
+  for (const StepRange range : first.job->split(false)) parts.push_back({first.job, range});
+  put_back(std::move(parts));
+}
+
+void CommandSequence::begin_doubt() {
+  is_in_doubt_ = shared_.settings.keeps_order() && !KV_PLANTED(redis_continue_after_unknown);
+}
+
+void CommandSequence::fail(const Unit& unit, const Reply& error) {
+  if (unit.job->fail(unit.range, error) || is_unknown(error)) begin_doubt();
+}
+
+/// Fails the units whose keys cannot be read, and puts the others back.
+void CommandSequence::find_unavailable_keys(Run run) {
+  struct Search {
+    Run run;
+    size_t reads_left = 0;
+    std::map<std::string, Reply> failures = {};
+  };
+  std::set<std::string> keys;
+  for (const Unit& unit : run)
+    for (std::string& key : unit.keys()) keys.insert(std::move(key));
+  const std::string keyspace = run.front().job->keyspace();
+  const auto search = std::make_shared<Search>(Search{std::move(run), keys.size() + 1});
+  const auto on_read = [self = shared_from_this(), search] {
+    if (--search->reads_left > 0) return;
+    Run others;
+    for (Unit& unit : search->run) {
+      const std::vector<std::string> own = unit.keys();
+      const auto failed = std::ranges::find_if(
+          own, [&](const std::string& key) { return search->failures.contains(key); });
+      if (failed == own.end()) {
+        others.push_back(std::move(unit));
+      } else {
+        self->fail(unit, search->failures.at(*failed));
+      }
+    }
+    if (search->failures.empty()) self->run_singly_ = others.size();
+    self->put_back(std::move(others));
+    self->end_operation();
+  };
+  ++in_flight_;
+  for (const std::string& key : keys) {
+    const auto done = [search, key, on_read](const KeyOutcome& outcome) {
+      if (outcome.failure) search->failures.emplace(key, *outcome.failure);
+      on_read();
+    };
+    shared_.queues.add(keyspace, key, {.connection = connection_, .done = done},
+                       shared_.settings.timeout / 2);
+  }
+  on_read();
+}
+
+void CommandSequence::put_back(Run run) {
+  waiting_.insert(waiting_.begin(), std::move_iterator(run.begin()), std::move_iterator(run.end()));
+}
+
+}  // namespace kv::redis
