@@ -73,7 +73,7 @@ start_real_redis() {
   run_script redis/differential.py "$port" "$real" 7 3000 --transactions
 }
 
-@test "redis.atomic_multi and redis.always_atomic choose the bulk commands that are transactions" {
+@test "without redis.atomic_multi no bulk command is a transaction, and with redis.always_atomic none is split" {
   use_redis 1 'atomic_multi = false'
   assert_equal "$(seq 400 | xargs redis-cli -p "$port" mset)" OK
   printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli

@@ -21,12 +21,14 @@ load redis_gateway
 @test "refusals for limits, and a MULTI that is not atomic, are logged with their cures and counted" {
   local metrics
   metrics=$(free_port)
-  use_redis 1 "metrics = \"tcp://127.0.0.1:$metrics\""
+  use_redis 1
+  seq 2050 | xargs redis-cli -p "$port" mset | grep '^LIMIT .*redis.caches'
+  start_redis cache 30s "metrics = \"tcp://127.0.0.1:$metrics\"" "caches = \"$database\""
   cli setrange page 2000000 x | grep '^LIMIT string exceeds maximum allowed size'
   head -c 30000000 /dev/zero | cli -x set page | grep '^LIMIT Protocol error: invalid bulk length'
   assert_equal "$(seq 2050 | xargs redis-cli -p "$port" mset)" OK
-  await 20 grep 'limit_reached.* limit=value_bytes .*raise value_bytes_max' redis.log
-  await 20 grep 'not_atomic.* reason=too_large .*within the limits' redis.log
+  await 20 grep 'limit_reached.* limit=value_bytes .*raise value_bytes_max' cache.log
+  await 20 grep 'not_atomic.* reason=too_large .*within the limits' cache.log
   curl -fsS "http://127.0.0.1:$metrics/metrics" >page
   grep -qx 'kv_redis_limit_refusals_total{limit="value_bytes"} 1' page
   grep -qx 'kv_redis_limit_refusals_total{limit="request"} 1' page
@@ -55,7 +57,7 @@ load redis_gateway
   local flush="for _, key in ipairs(redis.call('keys', 'page:*')) do redis.call('del', key) end return 1"
   seq -f $'SET page:%g old\r' 1500 | cli --pipe
   cli eval "$flush" 0 | grep '^LIMIT at most 1024 keys.*redis.caches'
-  await 20 grep 'limit_reached.*CACHES' redis.log
+  await 20 grep 'limit_reached.*redis.caches' redis.log
   assert_equal "$(cli dbsize)" 1500
 
   local undeclared=$port
@@ -94,7 +96,7 @@ load redis_gateway
   start_cluster 5 --partitions 16 --tcp
   database=redis
   kv-keyspace create redis --kind cp --group-by :
-  local group healthy unavailable client
+  local group healthy unavailable
   for group in {1..40}; do
     if kv-explain --keyspace redis --json "$group:" | jq -e '.slots | contains([4, 5])' >/dev/null; then
       unavailable=$group
@@ -106,11 +108,10 @@ load redis_gateway
   assert_equal "$(cli set "$healthy:a" 1)" OK
   kv-cluster kill 4
   kv-cluster kill 5
-  for client in 1 2 3 4; do
-    # shellcheck disable=SC2046 # Each key is an argument.
-    redis-cli -p "$port" mget $(seq -f "$unavailable:$client:%g" 1000) >/dev/null 3>&- &
-    started+=($!)
-  done
-  await 60 eval '[[ $(cli info stats) =~ kv_gets:([0-9]+) ]] && ((BASH_REMATCH[1] >= 4000))'
+  redis-benchmark -p "$port" -c 4000 -r 1000000000 get "$unavailable:__rand_int__" >/dev/null 3>&- &
+  started+=($!)
+  redis-benchmark -p "$port" -c 200 -P 16 -r 1000000000 get "$unavailable:__rand_int__" >/dev/null 3>&- &
+  started+=($!)
+  await 60 eval '[[ $(cli info stats) =~ kv_gets:([0-9]+).*kv_snapshots:200 ]] && ((BASH_REMATCH[1] >= 4000))'
   assert_equal "$(timeout 60 redis-cli -p "$port" incr "$healthy:a")" 2
 }

@@ -26,23 +26,50 @@ def repeat(address, *commands):
     return rounds
 
 
-def update_under_lock(address):
+def update_under_lock(address, pipeline):
     connection, done = Connection(address, timeout=120), 0
     while done < 60:
         if connection.call("SET", "lock", 1, "NX") != ("+", b"OK"):
             continue
         items = max(int(connection.call("HGET", "session", "items")[1]), 0)
-        connection.send(["MULTI"], ["HSET", "session", "items", items + 1], ["DEL", "lock"], ["EXEC"])
-        assert [connection.receive() for _ in range(4)][-1][0] == "*"
+        commands = pipeline(["HSET", "session", "items", items + 1], ["DEL", "lock"])
+        connection.send(*commands)
+        assert "-" not in [connection.receive()[0] for _ in commands]
         done += 1
     return done
 
 
-def unlock_in_multi(pool):
+def count_under_lock(pool, pipeline):
     """The renewals delay the HSET, so that a DEL which ran on its own would overtake it."""
     others = [pool.submit(repeat, address, ["EXPIRE", "session", 3600]) for address in ADDRESSES]
-    done = sum(pool.map(update_under_lock, ADDRESSES * 2))
+    done = sum(pool.map(update_under_lock, ADDRESSES * 2, [pipeline] * 4))
     assert Connection(ADDRESSES[0]).call("HGET", "session", "items") == ("$", b"%d" % done)
+    return others
+
+
+def unlock_in_multi(pool):
+    return count_under_lock(pool, lambda write, unlock: [["MULTI"], write, unlock, ["EXEC"]])
+
+
+def unlock_in_pipeline(pool):
+    return count_under_lock(pool, lambda write, unlock: [write, unlock])
+
+
+def read_beside_writes(pool):
+    counters = [f"n:{i}" for i in range(6)]
+    pair = [["MSET", "a", 1, "b", 1], ["MSET", "a", 2, "b", 2], ["DEL", "a", "b"]]
+    others = [pool.submit(repeat, ADDRESSES[0], command) for command in pair]
+    others += [pool.submit(repeat, ADDRESSES[0], *[["INCR", key] for key in keys])
+               for keys in (counters[:2], counters[2:])]
+    connection = Connection(ADDRESSES[1], timeout=120)
+    for _ in range(100):
+        first, second = connection.call("MGET", "a", "b")[1]
+        assert first == second
+        assert connection.call("EXISTS", "a", "b")[1] in (b"0", b"2")
+        for keys in (counters[:2], counters[2:]):
+            connection.send(*[["GET", key] for key in reversed(keys)])
+            counts = [int(connection.receive()[1]) for _ in keys]
+            assert counts == sorted(counts), counts
     return others
 
 

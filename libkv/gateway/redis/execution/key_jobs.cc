@@ -138,10 +138,8 @@ bool RunningJob::finish(StepRange range, std::span<Reply> replies) {
 bool RunningJob::fail(StepRange range, const Reply& error) {
   if (!is_split_) {
     Reply reply = error;
-    const std::optional<Limit> limit = limit_of(error);
-    if ((limit == Limit::transaction_keys || limit == Limit::transaction_bytes) &&
-        is_all_or_nothing() && is_separable() && !settings_.is_always_atomic)
-      reply.text += "; an MSET or MULTI is split only in a database of redis.caches";
+    if (limit_of(error) == Limit::transaction_bytes && is_all_or_nothing() && is_separable())
+      reply.text += "; only a database in redis.caches splits an MSET or a MULTI";
     respond_(std::move(reply));
     return false;
   }
