@@ -231,7 +231,7 @@ role _admin_, its replicas as *kv-explain*(1) does.
 *Reloading*
 	On SIGHUP (*systemctl reload*), kv-http rereads the token, the certificate and its key, but not its settings. A new token
 	applies at once, and ends all watches. A new certificate applies to new connections. If a file is faulty or the certificate
-	has expired, kv-http logs _reload\_failed_, and keeps the previous one.
+	has expired or is not valid yet, kv-http logs _reload\_failed_, and keeps the previous one.
 
 *Host*
 	Without a token, the _Host_ of a request over TCP must be _localhost_, _[::1]_ or an address that begins with 127. A reverse

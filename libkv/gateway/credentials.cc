@@ -11,7 +11,10 @@ Status Credentials::load_certificate(WallTime now) {
     return fail(ErrorKind::invalid, "TLS needs both " + chain + " and " + key);
   if (!settings_.has(chain)) return {};
   KV_ASSIGN(auto loaded, TlsCertificate::load(settings_.text(chain), settings_.text(key)));
-  if (certificate_ && now <= certificate_->expiry() && now > loaded->expiry())
+  const auto usefulness = [now](const TlsCertificate& each) {
+    return each.check_dates(now) ? 2 : now <= each.expiry() ? 1 : 0;
+  };
+  if (certificate_ && usefulness(*loaded) < usefulness(*certificate_))
     return loaded->check_dates(now);
   certificate_ = std::move(loaded);
   log_.info("certificate", {{"expires", time_text(certificate_->expiry())}});

@@ -16,8 +16,8 @@ class Credentials {
   Credentials(const Settings& settings, std::string section, Log& log)
       : settings_(settings), section_(std::move(section)), log_(log) {}
 
-  /// Errors: as TlsCertificate::load(). An expired certificate is an error only if it would replace
-  /// one that has not expired.
+  /// Errors: as TlsCertificate::load(). Its dates are an error only if they are worse than those of
+  /// the present certificate: the order is valid, not valid yet, expired.
   Status load_certificate(WallTime now);
   /// Reads the certificate and the token again, and logs the outcome. If one of them is faulty, its
   /// previous value stays in use.

@@ -352,6 +352,15 @@ make_certificate() {
   openssl x509 -req -in "$1.csr" -signkey "$1.key" -days "$2" -out "$1.crt"
 }
 
+# make_future_certificate NAME: it becomes valid in 2090. Of OpenSSL 3.0's commands, only `ca` can set that date.
+make_future_certificate() {
+  make_certificate "$1" 2
+  : >index
+  printf '%s\n' '[ca]' 'default_ca = own' '[own]' 'database = index' 'serial = serial' 'policy = any' '[any]' 'commonName = supplied' >ca.cnf
+  openssl ca -batch -config ca.cnf -selfsign -keyfile "$1.key" -in "$1.csr" -out "$1.crt" -outdir . -notext -md sha256 \
+    -create_serial -startdate 20900101000000Z -enddate 20910101000000Z
+}
+
 # reload_with CERTIFICATE KEY: waits until the gateway has logged the outcome, as the only lines of its log.
 reload_with() {
   cp "$1.crt" used.crt && cp "$2.key" used.key
@@ -363,6 +372,7 @@ reload_with() {
 @test "SIGHUP reloads the token and the certificate, and a faulty one is named and not used" {
   umask 077
   make_certificate expired 0
+  make_future_certificate future
   make_certificate first 2
   make_certificate second 2
   cp expired.crt used.crt && cp expired.key used.key && echo one >token
@@ -379,6 +389,8 @@ reload_with() {
   grep -q 'reload_failed.*used.key: this key does not match' http.log
   reload_with expired expired
   grep -q 'reload_failed.*expired at' http.log
+  reload_with future future
+  grep -q 'reload_failed.*not valid before 2090' http.log
   put 204 "/v1/$ap/a" 1 -H 'Authorization: Bearer one'
 
   reload_with second second
