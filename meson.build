@@ -58,7 +58,7 @@ zmq = dependency('libzmq', version: '>=4.3')
 sodium = dependency('libsodium')
 json = dependency('nlohmann_json')
 # For the gateways alone.
-lua = dependency('lua5.4', 'lua-5.4', 'lua', version: '>=5.4')
+lua = dependency('lua5.1', 'lua-5.1', 'lua51', version: ['>=5.1.5', '<5.2'])
 libmd = dependency('libmd')
 hiredis = dependency('hiredis')
 microhttpd = dependency('libmicrohttpd')

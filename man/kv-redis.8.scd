@@ -171,27 +171,12 @@ unread do not count. If _pcall(redis.call, ...)_ on an undeclared key exceeds th
 
 In scripts, PUBLISH and SPUBLISH do nothing and return 0; elsewhere they are refused.
 
-The language is Lua 5.4, where Redis has 5.1. Scripts have the libraries _string_, _table_, _math_, _cjson_, _cmsgpack_, _struct_
-and _bit_, which are adapted to give the results of Redis, and these functions of _redis_: _call_, _pcall_, _error\_reply_,
-_status\_reply_, _sha1hex_, and _log_ and _replicate\_commands_, which do nothing. These differences are known:
+The language is Lua 5.1, with the libraries of Redis 7.0. These differences are known:
 
-- Integers are exact in 64 bits and wrap around beyond that, and _n % 0_ is an error. Redis rounds numbers above 2^53, so a hash
-  that a script computes can differ. Redis also writes only 14 digits of a number as text; _string.format('%d', n)_ writes all of
-  them on both servers.
-- Division, powers, functions such as _math.sqrt_ and numbers with a decimal point or an exponent give floats. So does a _for_
-  loop whose step is a string. The operator _.._, and most functions that expect a string, write a whole float as _3.0_ where
-  Redis writes _3_. A key, field or value that is built from it then differs. *tostring*, _table.concat_ and *redis.call* write
-  _3_. Use _'page:' .. tostring(n / 10)_ to get the same text on both servers.
-- Only _string.format_, _string.sub_, _string.rep_ and _math.random_ take a fraction in place of an integer.
-- A seed gives other random numbers than in Redis, and Lua's own error messages differ. Errors of commands and libraries do not
-  name the script or its line.
-- An unknown escape in a string and a variable named _goto_ do not compile. _table.insert_ and _table.remove_ refuse a position
-  outside the list.
-- The flags in a line _#!lua flags=..._ are ignored, except _no-writes_.
-- The order of _pairs_ changes from run to run. _cjson_ and _cmsgpack_ sort a table's keys. Their settings last for one run. Their
-  work counts towards the limits below, which by default allow a script to decode and encode roughly 300 kB of small JSON objects.
-- There is no _coroutine_, _loadstring_, _setfenv_, _collectgarbage_, _table.foreach_, implicit _arg_, _redis.acl\_check\_cmd_,
-  _redis.setresp_, _redis.set\_repl_ or _redis.REDIS\_VERSION_.
+- There is no _getfenv_, _setfenv_ or _newproxy_, and _redis.acl\_check\_cmd_ fails. _redis.log_ and _redis.set\_repl_ do nothing.
+- In a table with a key of 32 bytes or more, _pairs_, _cjson_ and _cmsgpack_ may take the keys in another order than in Redis.
+  Thousands of such strings that differ in only a few bytes also make a script slow.
+- The settings of _cjson_ and the seed of _math.random_ last for one run.
 
 A script that reaches one of its *LIMITS* is stopped, and its writes are undone. A script that raises an error keeps its earlier
 writes, as in Redis, except as *ATOMICITY* says. Once the scripts of a transaction have taken one second, its remaining scripts

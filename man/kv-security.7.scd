@@ -100,7 +100,7 @@ passwords. A connection that sends HTTP is closed, so that a web page cannot mak
 ## Lua scripts
 
 Scripts run inside kv-redis's process. Each run gets a new interpreter with limits on time and memory, and can reach only the keys
-of its database. It has no files, processes, network, modules, coroutines or debug library, and cannot load code or bytecode.
+of its database. It has no files, processes, network, modules or debug library, and cannot load bytecode.
 
 Other clients of the gateway wait while a script runs, and a flaw in the Lua library could expose the gateway's key. Keep that
 library up to date, and set _redis.scripts_ to false if the application needs no scripts.

@@ -1,4 +1,3 @@
-subdir('scripts')
 room_sources += files(
   'commands/arguments.cc',
   'commands/collection_commands.cc',
@@ -37,7 +36,13 @@ room_sources += files(
   'import/redis_import.cc',
   'redis_daemon.cc',
   'redis_metrics.cc',
+  'scripts/lua_bit.cc',
+  'scripts/lua_cjson.cc',
+  'scripts/lua_cmsgpack.cc',
+  'scripts/lua_environment.cc',
+  'scripts/lua_redis.cc',
   'scripts/lua_sandbox.cc',
-  'scripts/lua_text.cc',
+  'scripts/lua_struct.cc',
   'scripts/script_commands.cc',
+  'scripts/script_header.cc',
 )

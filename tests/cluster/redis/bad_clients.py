@@ -54,9 +54,9 @@ def large_things():
 
 def script_sandbox():
     assert b"stopped at its limit" in good.call("EVAL", "while true do end", 0)[1]
-    for name in "os", "io", "require", "load", "loadfile", "dofile", "debug", "package", "coroutine":
+    for name in "os", "io", "require", "loadfile", "dofile", "debug", "package", "newproxy", "setfenv":
         assert b"nonexistent global" in good.call("EVAL", f"return {name}", 0)[1]
-    assert b"binary chunk" in good.call("EVAL", b"\x1bLuaT\0", 0)[1]
+    assert b"unexpected symbol" in good.call("EVAL", b"\x1bLuaT\0", 0)[1]
 
 
 def script_limits():
@@ -64,13 +64,12 @@ def script_limits():
     for script in ["while true do end",
                    "while true do pcall(function() while true do end end) end",
                    "xpcall(error, function() while true do end end)",
-                   "setmetatable({}, {__gc = function() while true do end end}) "
-                   "for i = 1, 1e5 do local t = {} end",
+                   "coroutine.resume(coroutine.create(function() while true do end end))",
                    "local s = 'x' while true do s = s .. s end",
                    "return ('a'):rep(5000):find('.-.-.-.-.-b')",
-                   "return (''):rep(1e18)",
+                   "return (''):rep(2^31 - 1)",
                    "local s = ('x'):rep(4e6) while true do redis.sha1hex(s) end",
-                   "table.move({}, 1, 1e18, 1)",
+                   "table.insert({}, -2^31, 1)",
                    "local t = {} t[1] = t return t",
                    "local s, t = ('x'):rep(1e6), {} for i = 1, 1000 do t[i] = s end return t"]:
         kind, text = good.call("EVAL", "redis.call('set', KEYS[1], 'after') " + script, 1, "kept")

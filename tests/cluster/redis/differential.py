@@ -227,8 +227,6 @@ def is_same(command, ours, theirs):
         theirs = with_scores_of_7_0(theirs)
     if ours[0] == theirs[0] == ":" and name.endswith(("TTL", "EXPIRETIME")) and int(theirs[1]) > 0:
         return abs(int(ours[1]) - int(theirs[1])) <= (30000 if name.startswith("P") else 30)
-    if name == "EVAL" and ours[0] == theirs[0] == "-":
-        return theirs[1].startswith(ours[1])  # Redis adds where in the script it was.
     if name in UNORDERED and ours[0] in "*~":
         return ours[0] == theirs[0] and sorted(ours[1]) == sorted(theirs[1])
     if name in ("SCAN", "SSCAN") and ours[0] == theirs[0] == "*":

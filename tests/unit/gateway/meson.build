@@ -7,5 +7,6 @@ unit_tests += {'gateway': files(
   'redis/key_commands_test.cc',
   'redis/key_queues_test.cc',
   'redis/key_transaction_test.cc',
+  'redis/lua_sandbox_test.cc',
   'redis/request_parser_test.cc',
 )}

@@ -65,6 +65,9 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
     case status:
     case error:
       return append_line(out, reply.kind == status ? '+' : '-', reply.text);
+    case boolean:
+      if (resp3) return append_line(out, '#', reply.number != 0 ? "t" : "f");
+      [[fallthrough]];
     case integer:
       return append_head(out, ':', reply.number);
     case real:

@@ -19,6 +19,7 @@ struct Reply {
     status,
     error,
     integer,
+    boolean,  ///< `number` is 0 or 1, and it is an integer in RESP2.
     bulk,
     verbatim,  ///< Text for people; a bulk string in RESP2.
     real,      ///< These two have `text`, and are bulk strings in RESP2.

@@ -1,16 +1,15 @@
-// Lua reports errors by longjmp, and so does the time bound. Neither runs destructors, so no
-// function that calls into Lua owns an object; they all live in ScriptRun.
+// Lua reports errors by longjmp, and so do the bounds. Neither runs destructors, so no function
+// that calls into Lua owns an object; they all live in ScriptRun. This needs the C build of Lua: a
+// signal handler cannot throw an exception.
 #include "libkv/gateway/redis/scripts/lua_sandbox.h"
 
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <cmath>
+#include <charconv>
 #include <csetjmp>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
-#include <map>
 #include <memory>
 
 #include <lua.hpp>
@@ -18,7 +17,11 @@
 #include <unistd.h>
 
 #include "libkv/base/assert.h"
-#include "libkv/gateway/redis/scripts/lua_sources.h"
+#include "libkv/gateway/redis/scripts/lua_environment.h"
+#include "libkv/gateway/redis/scripts/lua_libraries.h"
+#include "libkv/gateway/redis/scripts/script_header.h"
+
+static_assert(LUA_VERSION_NUM == 501, "Redis's scripts compute other values in later versions");
 
 namespace kv::redis {
 
@@ -27,12 +30,16 @@ namespace {
 /// Plain Lua runs these in a small part of a millisecond. So a loop that never ends is stopped
 /// early.
 constexpr int kInstructionsPerMillisecond = 10'000;
+/// Lua counts for each coroutine apart, so the sum is kept here, in steps of this size.
+constexpr int kInstructionsPerStep = 500;
 constexpr int kReplyDepthMax = 32;
+/// Most scripts end before they have used this much memory, and never run the collector.
+constexpr size_t kUncollectedBytes = 256U << 10;
 
 enum class Bound : uint8_t { none, time, instructions, memory, reply };
 
-int instructions_max(const ScriptBounds& bounds) {
-  return static_cast<int>(bounds.time / 1ms) * kInstructionsPerMillisecond;
+int64_t instructions_max(const ScriptBounds& bounds) {
+  return bounds.time / 1ms * kInstructionsPerMillisecond;
 }
 
 std::string bound_text(Bound bound, const ScriptBounds& bounds) {
@@ -49,17 +56,18 @@ struct alignas(16) Block {
   Block* next;
 };
 
-using Chunks = std::map<BytesView, std::string>;
-
 struct ScriptRun {
   const ScriptCall* call = nullptr;
-  KeySet* keys = nullptr;
-  bool only_compiles = false, is_read_only = false, has_written = false;
-  const Chunks* chunks = nullptr;
-  lua_CFunction pcall = nullptr;
+  KeySet* keys = nullptr;  ///< Null if the script is only compiled.
+  BytesView code;          ///< The source without its header.
+  bool is_read_only = false, has_written = false;
+  bool uses_resp3 = false;  ///< Set by redis.setresp().
 
+  lua_State* lua = nullptr;
   Block blocks{&blocks, &blocks};
   size_t memory = 0;
+  bool collects = false;
+  int64_t instructions = 0;
   sigjmp_buf escape{};
   Bound exceeded = Bound::none;  ///< The bound at which it was stopped.
 
@@ -67,6 +75,7 @@ struct ScriptRun {
   Reply called;         ///< Its reply.
   bool catches_errors = false;
   std::string text;
+  std::string failed_at;  ///< The chunk and the line that have raised an uncaught error.
   Reply result;
   size_t result_bytes = 0;
 };
@@ -122,10 +131,28 @@ void link_block(Block* block) {
   block->next->previous = block->previous->next = block;
 }
 
+/// Lua 5.1 does not collect garbage when an allocation fails. So each collection is a full one, and
+/// the next begins at the latest when half of the remaining memory is used. These calls of lua_gc()
+/// only set variables.
+void pace_collector(ScriptRun& run) {
+  if (!std::exchange(run.collects, true)) lua_gc(run.lua, LUA_GCRESTART, 0);
+  const size_t percent = 50 + run.call->bounds.bytes * 50 / std::max<size_t>(run.memory, 1);
+  lua_gc(run.lua, LUA_GCSETPAUSE, static_cast<int>(std::clamp<size_t>(percent, 103, 200)));
+}
+
+void count_instructions(lua_State* /*unused*/, lua_Debug* /*unused*/) {
+  running->instructions += kInstructionsPerStep;
+  if (running->instructions >= instructions_max(running->call->bounds))
+    stop_script(Bound::instructions);
+}
+
+/// It never fails, because pcall() could catch that.
 void* allocate(void* /*unused*/, void* old, size_t old_size, size_t size) {
   const size_t held = old != nullptr ? old_size + sizeof(Block) : 0;
   const size_t bytes_max = running->call->bounds.bytes;
-  if (size > 0 && (size > bytes_max || running->memory - held + size > bytes_max)) return nullptr;
+  if (size > old_size && (size > bytes_max || running->memory - held + size > bytes_max))
+    stop_script(Bound::memory);
+  const bool was_large = running->memory > kUncollectedBytes;
   Block* block = old != nullptr ? static_cast<Block*>(old) - 1 : nullptr;
   uninterrupted_by_timer([&] {
     if (block != nullptr) {
@@ -141,142 +168,251 @@ void* allocate(void* /*unused*/, void* old, size_t old_size, size_t size) {
     }
     running->memory += (size > 0 ? sizeof(Block) + size : 0) - held;
   });
+  if (was_large || running->memory > kUncollectedBytes) pace_collector(*running);
   return block != nullptr ? block + 1 : nullptr;
 }
 
 // From the script to its keys.
 
+Reply wrong_count_error() {
+  return Reply::error("ERR Wrong number of args calling Redis command from script");
+}
+
+Reply read_only_error() {
+  return Reply::error("ERR Write commands are not allowed from read-only scripts.");
+}
+
+Reply call_keyless_command(ScriptRun& run, const std::string& name) {
+  const size_t count = run.arguments.size();
+  if (name == "ping") {
+    if (count > 2) return arity_error(name);
+    return count == 2 ? Reply::bulk(run.arguments[1]) : Reply::status("PONG");
+  }
+  if (name == "echo") return count == 2 ? Reply::bulk(run.arguments[1]) : wrong_count_error();
+  if (name == "time") {
+    if (count != 1) return wrong_count_error();
+    // TRYAGAIN would make libraries repeat what the script has written before.
+    if (run.keys->absent().now == WallTime() && run.has_written)
+      return Reply::error("ERR the cluster's time is disputed: see kv-status");
+    return time_reply(run.keys->absent().now);
+  }
+  // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
+  if (name == "publish" || name == "spublish") {
+    if (count != 3) return wrong_count_error();
+    return run.is_read_only ? read_only_error() : Reply::integer(0);
+  }
+  if (name == "scan" || name == "keys")
+    return has_arity(name == "scan" ? -2 : 2, count) ? run.keys->list(run.arguments)
+                                                     : wrong_count_error();
+  return Reply::error("ERR Unknown Redis command called from script: kv-redis does not have '" +
+                      name.substr(0, 64) + "' in scripts");
+}
+
 Reply call_command(ScriptRun& run) {
   const std::string name = lower_case(run.arguments[0]);
-  if (name == "ping") return Reply::status("PONG");
-  if (name == "echo" && run.arguments.size() == 2) return Reply::bulk(run.arguments[1]);
-  // TRYAGAIN would make libraries repeat what the script has written before.
-  if (name == "time" && run.keys->absent().now == WallTime() && run.has_written)
-    return Reply::error("ERR the cluster's time is disputed: see kv-status");
-  if (name == "time") return time_reply(run.keys->absent().now);
-  // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
-  if (name == "publish" || name == "spublish")
-    return run.arguments.size() == 3 ? Reply::integer(0) : arity_error(name);
-  if (name == "scan" || name == "keys")
-    return has_arity(name == "scan" ? -2 : 2, run.arguments.size()) ? run.keys->list(run.arguments)
-                                                                    : arity_error(name);
   const KeyCommand* command = find_key_command(name);
-  if (command == nullptr)
-    return Reply::error("ERR Unknown Redis command called from script: kv-redis does not have '" +
-                        name.substr(0, 64) + "' in scripts");
+  if (command == nullptr) return call_keyless_command(run, name);
+  if (!has_arity(command->arity, run.arguments.size())) return wrong_count_error();
+  if (command->writes && run.is_read_only) return read_only_error();
   if (auto error = check_arguments(*command, run.arguments)) return *error;
-  if (command->writes && run.is_read_only)
-    return Reply::error("ERR Write commands are not allowed from read-only scripts.");
   run.has_written = run.has_written || command->writes;
   return run.keys->run(*command, run.arguments,
                        run.catches_errors ? Need::optional : Need::required);
 }
 
-/// Calls only those of Lua's functions that cannot fail.
+/// Writes a number as the format %.17g does.
+std::string exact_text(double number) {
+  std::array<char, 32> digits{};
+  return {digits.data(),
+          std::to_chars(digits.begin(), digits.end(), number, std::chars_format::general, 17).ptr};
+}
+
+bool are_all_strings_or_numbers(lua_State* lua) {
+  for (int i = 1; i <= lua_gettop(lua); ++i)
+    if (lua_isstring(lua, i) == 0) return false;
+  return true;
+}
+
+/// Calls only those of Lua's functions that neither fail nor allocate.
 Reply call_with_stack(lua_State* lua, ScriptRun& run) {
   run.arguments.clear();
-  const size_t bytes_max = run.call->bounds.bytes;
   size_t bytes = 0;
-  for (int i = 1; i <= lua_gettop(lua) && bytes <= bytes_max; ++i) {
-    std::array<char, 32> digits{};
-    size_t size = 0;
-    if (lua_type(lua, i) == LUA_TSTRING) {
-      const char* text = lua_tolstring(lua, i, &size);
-      run.arguments.emplace_back(text, size);
-    } else if (lua_isinteger(lua, i) != 0) {
-      run.arguments.push_back(std::to_string(lua_tointeger(lua, i)));
-    } else if (lua_type(lua, i) == LUA_TNUMBER) {
-      static_cast<void>(std::snprintf(digits.data(), digits.size(), "%.17g", lua_tonumber(lua, i)));
-      run.arguments.emplace_back(digits.data());
-    } else {
-      return Reply::error("ERR Lua redis lib command arguments must be strings or integers");
-    }
-    bytes += sizeof(std::string) + size;
+  for (int i = 1; i <= lua_gettop(lua); ++i) {
+    if (lua_type(lua, i) == LUA_TNUMBER)
+      run.arguments.push_back(exact_text(lua_tonumber(lua, i)));
+    else
+      run.arguments.emplace_back(bytes_at(lua, i));
+    bytes += sizeof(std::string) + run.arguments.back().size();
+    if (bytes > run.call->bounds.bytes) return limit_error("the command's arguments are too large");
   }
-  if (bytes > bytes_max) return limit_error("the command's arguments are too large");
-  if (run.arguments.empty())
-    return Reply::error("ERR Please specify at least one argument for this redis lib call");
   return call_command(run);
+}
+
+/// Replaces the value on top with a table that has it under this name.
+void wrap_in_table(lua_State* lua, const char* name) {
+  lua_newtable(lua);
+  lua_insert(lua, -2);
+  lua_setfield(lua, -2, name);
+}
+
+void push_reply(lua_State* lua, const Reply& reply);
+
+void push_array(lua_State* lua, std::span<const Reply> items) {
+  lua_newtable(lua);
+  for (size_t i = 0; i < items.size(); ++i) {
+    push_reply(lua, items[i]);
+    lua_rawseti(lua, -2, static_cast<int>(i) + 1);
+  }
+}
+
+/// Pushes a map, a set or an array of pairs as a script sees it after redis.setresp(3).
+void push_resp3_collection(lua_State* lua, const Reply& reply) {
+  using enum Reply::Kind;
+  lua_newtable(lua);
+  for (size_t i = 0; i < reply.items.size(); i += reply.kind == set ? 1 : 2) {
+    if (reply.kind == pairs) {
+      lua_pushinteger(lua, static_cast<lua_Integer>(i / 2 + 1));
+      push_array(lua, std::span(reply.items).subspan(i, 2));
+    } else {
+      push_reply(lua, reply.items[i]);
+      reply.kind == set ? lua_pushboolean(lua, 1) : push_reply(lua, reply.items[i + 1]);
+    }
+    lua_rawset(lua, -3);
+  }
+  if (reply.kind != pairs) wrap_in_table(lua, reply.kind == set ? "set" : "map");
 }
 
 void push_reply(lua_State* lua, const Reply& reply) {
   using enum Reply::Kind;
-  luaL_checkstack(lua, 3, nullptr);
-  if (reply.kind == null || reply.kind == null_array) return lua_pushboolean(lua, 0);
-  if (reply.kind == integer) return lua_pushinteger(lua, reply.number);
-  const bool is_string = reply.kind == bulk || reply.kind == real;
-  if (!is_string) lua_newtable(lua);
-  if (is_string || reply.kind == status || reply.kind == error)
-    lua_pushlstring(lua, reply.text.data(), reply.text.size());
-  if (reply.kind == status || reply.kind == error)
-    lua_setfield(lua, -2, reply.kind == status ? "ok" : "err");
-  for (size_t i = 0; i < reply.items.size(); ++i) {
-    push_reply(lua, reply.items[i]);
-    lua_rawseti(lua, -2, static_cast<lua_Integer>(i) + 1);
+  luaL_checkstack(lua, 6, "too many arguments");
+  const bool resp3 = running->uses_resp3;
+  switch (reply.kind) {
+    case null:
+    case null_array:
+      return resp3 ? lua_pushnil(lua) : lua_pushboolean(lua, 0);
+    case status:
+      push_bytes(lua, reply.text);
+      return wrap_in_table(lua, "ok");
+    case error:
+      push_error_table(lua, reply.text);
+      // Redis has this field for its statistics, and scripts can see it.
+      lua_pushboolean(lua, 1);
+      return lua_setfield(lua, -2, "ignore_error_stats_update");
+    case integer:
+    case boolean:  // No command that scripts can call returns this, or the two after `bulk`.
+      return lua_pushinteger(lua, reply.number);
+    case real:
+      if (!resp3) return push_bytes(lua, reply.text);
+      lua_pushnumber(lua, std::strtod(reply.text.c_str(), nullptr));
+      return wrap_in_table(lua, "double");
+    case bulk:
+    case verbatim:
+    case big_number:
+      return push_bytes(lua, reply.text);
+    case array:
+      return push_array(lua, reply.items);
+    case set:
+    case map:
+    case pairs:
+      return resp3 ? push_resp3_collection(lua, reply) : push_array(lua, reply.items);
   }
-}
-
-/// True in pcall(redis.call, ...), with which Symfony tries keys that a Redis Cluster may refuse.
-bool is_called_by_pcall(lua_State* lua) {
-  lua_Debug frame{};
-  if (lua_getstack(lua, 1, &frame) == 0) return false;
-  lua_getinfo(lua, "f", &frame);
-  const lua_CFunction caller = lua_tocfunction(lua, -1);
-  lua_pop(lua, 1);
-  return caller == running->pcall;
 }
 
 template <bool kRaises>
 int redis_call(lua_State* lua) {
-  // The collector does not run within a finalizer. A call from there could replace the reply that
-  // is being pushed.
-  if (lua_gc(lua, LUA_GCISRUNNING) != 1) return luaL_error(lua, "a finalizer cannot call commands");
-  running->catches_errors = is_called_by_pcall(lua);
-  uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
-  const bool fails = running->called.is_error();
-  push_reply(lua, running->called);
-  return kRaises && fails ? lua_error(lua) : 1;
-}
-
-template <bool kIsError>
-int redis_reply(lua_State* lua) {
-  luaL_checkstring(lua, 1);
-  lua_newtable(lua);
-  lua_pushvalue(lua, 1);
-  lua_setfield(lua, -2, kIsError ? "err" : "ok");
-  return 1;
+  if (lua_gettop(lua) == 0) {
+    push_error_table(lua, "ERR Please specify at least one argument for this redis lib call");
+  } else if (!are_all_strings_or_numbers(lua)) {
+    push_error_table(lua, "ERR Lua redis lib command arguments must be strings or integers");
+  } else {
+    running->catches_errors = is_called_by_pcall(lua);
+    uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
+    lua_settop(lua, 0);
+    push_reply(lua, running->called);
+    if (!running->called.is_error()) return 1;
+  }
+  return kRaises ? lua_error(lua) : 1;
 }
 
 int redis_sha1hex(lua_State* lua) {
-  size_t size = 0;
-  const char* text = luaL_checklstring(lua, 1, &size);
-  uninterrupted_by_timer([=] { running->text = sha1_hex({text, size}); });
-  lua_pushstring(lua, running->text.c_str());
+  if (lua_gettop(lua) != 1) raise_error_table(lua, "ERR wrong number of arguments");
+  const BytesView bytes = bytes_at(lua, 1);
+  uninterrupted_by_timer([bytes] { running->text = sha1_hex(bytes); });
+  push_bytes(lua, running->text);
+  return 1;
+}
+
+int redis_setresp(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_error_table(lua, "ERR redis.setresp() requires one argument.");
+  const int64_t version = truncated(lua_tonumber(lua, 1));
+  if (version != 2 && version != 3) raise_error_table(lua, "ERR RESP version must be 2 or 3.");
+  running->uses_resp3 = version == 3;
+  return 0;
+}
+
+int open_redis_table(lua_State* lua) {
+  static constexpr luaL_Reg kFunctions[] = {{"call", redis_call<true>},
+                                            {"pcall", redis_call<false>},
+                                            {"sha1hex", redis_sha1hex},
+                                            {"setresp", redis_setresp},
+                                            {nullptr, nullptr}};
+  open_redis_basics(lua);
+  luaL_register(lua, nullptr, kFunctions);
   return 1;
 }
 
 // From the script's result to a reply.
 
-void take_text(lua_State* lua, Reply::Kind kind, Reply* reply) {
-  size_t size = 0;
-  const char* text = lua_tolstring(lua, -1, &size);
-  running->result_bytes += size;
-  uninterrupted_by_timer([=] { *reply = {kind, 0, std::string(text, size)}; });
+void take_text(BytesView text, Reply::Kind kind, Reply* reply) {
+  using enum Reply::Kind;
+  // Redis takes these for C strings.
+  if (kind == status || kind == error) text = text.substr(0, text.find('\0'));
+  if (kind == error) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+  running->result_bytes += text.size();
+  uninterrupted_by_timer([=] { *reply = {kind, 0, std::string(text)}; });
+  if (kind == big_number)
+    std::ranges::replace_if(
+        reply->text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+}
+
+/// Pushes a field of the table on top, if it has this type.
+bool push_field(lua_State* lua, const char* name, int type) {
+  lua_pushstring(lua, name);
+  lua_rawget(lua, -2);
+  if (lua_type(lua, -1) == type) return true;
+  lua_pop(lua, 1);
+  return false;
 }
 
 /// If the table on top has a string under this name, that becomes the reply.
 bool take_field(lua_State* lua, const char* name, Reply::Kind kind, Reply* reply) {
-  lua_pushstring(lua, name);
-  const bool is_there = lua_rawget(lua, -2) == LUA_TSTRING;
-  if (is_there) take_text(lua, kind, reply);
+  if (!push_field(lua, name, LUA_TSTRING)) return false;
+  take_text(bytes_at(lua, -1), kind, reply);
   lua_pop(lua, 1);
-  return is_there;
+  return true;
 }
 
-int64_t integer_on_top(lua_State* lua) {
-  if (lua_isinteger(lua, -1) != 0) return lua_tointeger(lua, -1);
-  const double number = lua_type(lua, -1) == LUA_TNUMBER ? lua_tonumber(lua, -1) : 1;
-  return std::abs(number) < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN;
+bool take_double(lua_State* lua, Reply* reply) {
+  if (!push_field(lua, "double", LUA_TNUMBER)) return false;
+  uninterrupted_by_timer([=] {
+    *reply = {Reply::Kind::real, 0, exact_text(lua_tonumber(lua, -1))};
+  });
+  lua_pop(lua, 1);
+  return true;
+}
+
+bool take_verbatim(lua_State* lua, Reply* reply) {
+  if (!push_field(lua, "verbatim_string", LUA_TTABLE)) return false;
+  bool is_taken = false;
+  if (push_field(lua, "format", LUA_TSTRING)) {
+    const bool is_text = bytes_at(lua, -1).starts_with("txt");
+    lua_pop(lua, 1);
+    is_taken = take_field(lua, "string", Reply::Kind::verbatim, reply);
+    if (is_taken && !is_text)
+      take_text("ERR kv-redis has only the verbatim format txt", Reply::Kind::error, reply);
+  }
+  lua_pop(lua, 1);
+  return is_taken;
 }
 
 void take_result(lua_State* lua, int depth, Reply* reply);
@@ -288,192 +424,146 @@ void take_item(lua_State* lua, int depth, Reply* reply) {
   lua_pop(lua, 1);
 }
 
-/// Pushes a field of the table on top, if it has this type.
-bool push_field(lua_State* lua, const char* name, int type) {
-  lua_pushstring(lua, name);
-  if (lua_rawget(lua, -2) == type) return true;
-  lua_pop(lua, 1);
-  return false;
-}
-
-/// Takes a table such as {double = 1.5}, which names a type of RESP3.
-bool take_typed_table(lua_State* lua, int depth, Reply* reply) {
-  using enum Reply::Kind;
-  bool is_taken = true;
-  if (push_field(lua, "double", LUA_TNUMBER)) {
-    std::array<char, 32> digits{};
-    uninterrupted_by_timer([&] {
-      static_cast<void>(
-          std::snprintf(digits.data(), digits.size(), "%.17g", lua_tonumber(lua, -1)));
-      *reply = {real, 0, digits.data()};
-    });
-  } else if (push_field(lua, "verbatim_string", LUA_TTABLE)) {
-    is_taken = take_field(lua, "string", verbatim, reply);
-  } else if (const bool is_map = push_field(lua, "map", LUA_TTABLE);
-             is_map || push_field(lua, "set", LUA_TTABLE)) {
-    reply->kind = is_map ? map : set;
-    for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
-      lua_pushvalue(lua, -2);
-      take_item(lua, depth, reply);
-      is_map ? take_item(lua, depth, reply) : lua_pop(lua, 1);
-    }
-  } else {
-    return take_field(lua, "big_number", big_number, reply);
+bool take_map_or_set(lua_State* lua, int depth, Reply* reply) {
+  const bool is_map = push_field(lua, "map", LUA_TTABLE);
+  if (!is_map && !push_field(lua, "set", LUA_TTABLE)) return false;
+  reply->kind = is_map ? Reply::Kind::map : Reply::Kind::set;
+  for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
+    lua_pushvalue(lua, -2);
+    take_item(lua, depth, reply);
+    is_map ? take_item(lua, depth, reply) : lua_pop(lua, 1);
   }
   lua_pop(lua, 1);
-  return is_taken;
+  return true;
+}
+
+void take_table(lua_State* lua, int depth, Reply* reply) {
+  using enum Reply::Kind;
+  if (take_field(lua, "err", error, reply) || take_field(lua, "ok", status, reply) ||
+      take_double(lua, reply) || take_field(lua, "big_number", big_number, reply) ||
+      take_verbatim(lua, reply) || take_map_or_set(lua, depth, reply))
+    return;
+  reply->kind = array;
+  for (int i = 1; lua_rawgeti(lua, -1, i), !lua_isnil(lua, -1); ++i) take_item(lua, depth, reply);
+  lua_pop(lua, 1);
 }
 
 void take_result(lua_State* lua, int depth, Reply* reply) {
+  using enum Reply::Kind;
   running->result_bytes += sizeof(Reply);
-  if (depth > kReplyDepthMax || running->result_bytes > kReplyBytesMax) stop_script(Bound::reply);
-  luaL_checkstack(lua, 5, nullptr);
+  if (depth > kReplyDepthMax || lua_checkstack(lua, 5) == 0) stop_script(Bound::reply);
   const int type = lua_type(lua, -1);
-  if (type == LUA_TSTRING) return take_text(lua, Reply::Kind::bulk, reply);
-  if (type == LUA_TNUMBER || (type == LUA_TBOOLEAN && lua_toboolean(lua, -1) != 0)) {
-    reply->kind = Reply::Kind::integer;
-    reply->number = integer_on_top(lua);
+  if (type == LUA_TSTRING) take_text(bytes_at(lua, -1), bulk, reply);
+  if (type == LUA_TTABLE) take_table(lua, depth, reply);
+  if (type == LUA_TNUMBER) {
+    reply->kind = integer;
+    reply->number = truncated(lua_tonumber(lua, -1));
   }
-  if (type != LUA_TTABLE || take_field(lua, "err", Reply::Kind::error, reply) ||
-      take_field(lua, "ok", Reply::Kind::status, reply) || take_typed_table(lua, depth, reply))
-    return;
-  reply->kind = Reply::Kind::array;
-  for (lua_Integer i = 1; lua_rawgeti(lua, -1, i) != LUA_TNIL; ++i) take_item(lua, depth, reply);
-  lua_pop(lua, 1);
+  if (type == LUA_TBOOLEAN) {
+    reply->number = lua_toboolean(lua, -1);
+    reply->kind = running->uses_resp3 ? boolean : reply->number != 0 ? integer : null;
+  }
+  if (running->result_bytes > kReplyBytesMax) stop_script(Bound::reply);
 }
 
-// The script's world.
-
-std::string compile_chunk(BytesView source) {
-  std::string bytes;
-  lua_State* lua = luaL_newstate();
-  KV_ASSERT(luaL_loadbufferx(lua, source.data(), source.size(), "=library", "t") == LUA_OK);
-  const lua_Writer append = [](lua_State*, const void* part, size_t size, void* to) {
-    static_cast<std::string*>(to)->append(static_cast<const char*>(part), size);
-    return 0;
-  };
-  lua_dump(lua, append, &bytes, 1);
-  lua_close(lua);
-  return bytes;
-}
-
-/// Compiling these would take longer than most scripts, so it is done once.
-const Chunks& compiled_chunks() {
-  static const Chunks chunks = [] {
-    Chunks compiled;
-    for (const auto& [name, source] : kLuaSources) compiled[name] = compile_chunk(source);
-    return compiled;
-  }();
-  return chunks;
-}
-
-/// Pushes the chunk whose name is on top of the stack, as a function.
-int load_chunk(lua_State* lua) {
-  const std::string& chunk = running->chunks->at(lua_tostring(lua, -1));
-  return luaL_loadbufferx(lua, chunk.data(), chunk.size(), "=library", "b") == LUA_OK
-             ? 1
-             : lua_error(lua);
-}
+// The run.
 
 void set_list(lua_State* lua, const char* name, const Arguments& list) {
   lua_newtable(lua);
   for (size_t i = 0; i < list.size(); ++i) {
-    lua_pushlstring(lua, list[i].data(), list[i].size());
-    lua_rawseti(lua, -2, static_cast<lua_Integer>(i) + 1);
+    push_bytes(lua, list[i]);
+    lua_rawseti(lua, -2, static_cast<int>(i) + 1);
   }
   lua_setglobal(lua, name);
 }
 
-/// Calls the library function in its upvalue with integers in place of floats, as Lua 5.1 would.
-/// The first argument is a text, and keeps its fraction. Loops call it too often for the prelude.
-int call_with_integers(lua_State* lua) {
-  for (int i = 1; i <= lua_gettop(lua); ++i) {
-    if (lua_type(lua, i) != LUA_TNUMBER || lua_isinteger(lua, i) != 0) continue;
-    const double number = lua_tonumber(lua, i);
-    if (!(std::abs(number) < 0x1p63) || (i == 1 && number != std::trunc(number))) continue;
-    lua_pushinteger(lua, static_cast<lua_Integer>(number));
-    lua_replace(lua, i);
+/// Notes the place of the error: the function that has raised it, or its caller if that is in C.
+void note_failed_line(lua_State* lua) {
+  lua_Debug frame{};
+  for (int level = 1; level <= 2; ++level) {
+    if (lua_getstack(lua, level, &frame) == 0) return;
+    lua_getinfo(lua, "Sl", &frame);
+    if (BytesView(frame.what) != "C") break;
   }
-  return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+  uninterrupted_by_timer(
+      [&frame] { running->failed_at = frame.source + (":" + std::to_string(frame.currentline)); });
 }
 
-void make_globals(lua_State* lua) {
-  luaL_requiref(lua, LUA_GNAME, luaopen_base, 1);
-  luaL_requiref(lua, LUA_STRLIBNAME, luaopen_string, 1);
-  for (const char* name : {"sub", "rep"}) {
-    lua_getfield(lua, -1, name);
-    lua_pushcclosure(lua, call_with_integers, 1);
-    lua_setfield(lua, -2, name);
+/// The handler for uncaught errors. It returns their text.
+int describe_error(lua_State* lua) {
+  note_failed_line(lua);
+  if (lua_istable(lua, 1)) {
+    lua_getfield(lua, 1, "err");
+    if (lua_isstring(lua, -1) == 0) lua_pushliteral(lua, "ERR unknown error");
+    return 1;
   }
-  luaL_requiref(lua, LUA_TABLIBNAME, luaopen_table, 1);
-  luaL_requiref(lua, LUA_MATHLIBNAME, luaopen_math, 1);
-  static constexpr luaL_Reg kRedis[] = {
-      {"call", redis_call<true>},         {"pcall", redis_call<false>},
-      {"error_reply", redis_reply<true>}, {"status_reply", redis_reply<false>},
-      {"sha1hex", redis_sha1hex},         {nullptr, nullptr}};
-  lua_newtable(lua);
-  luaL_setfuncs(lua, kRedis, 0);
-  lua_setglobal(lua, "redis");
-  set_list(lua, "KEYS", running->call->keys);
-  set_list(lua, "ARGV", running->call->values);
-  lua_getglobal(lua, "pcall");
-  running->pcall = lua_tocfunction(lua, -1);
-  lua_pushliteral(lua, "prelude");
-  load_chunk(lua);
-  lua_pushinteger(lua, static_cast<lua_Integer>(running->keys->absent().random->next()));
-  lua_pushcfunction(lua, load_chunk);
-  lua_pushlightuserdata(lua, nullptr);
-  lua_call(lua, 3, 0);
+  lua_pushliteral(lua, "ERR ");
+  lua_getglobal(lua, "tostring");
+  lua_pushvalue(lua, 1);
+  lua_call(lua, 1, 1);
+  lua_concat(lua, 2);
+  return 1;
 }
 
 /// Makes the error on top of the stack the result.
 void take_error(lua_State* lua, const char* prefix) {
-  if (lua_type(lua, -1) == LUA_TTABLE &&
-      take_field(lua, "err", Reply::Kind::error, &running->result))
-    return;
-  if (lua_isstring(lua, -1) == 0) lua_pushliteral(lua, "the script has failed");
-  take_text(lua, Reply::Kind::error, &running->result);
+  take_text(bytes_at(lua, -1), Reply::Kind::error, &running->result);
+  if (running->result_bytes > kReplyBytesMax) stop_script(Bound::reply);
   uninterrupted_by_timer([prefix] { running->result.text.insert(0, prefix); });
 }
 
 int run_protected(lua_State* lua) {
-  // A first line such as `#!lua flags=no-writes` is not Lua.
-  BytesView source = running->call->source;
-  if (source.starts_with("#!")) source.remove_prefix(std::min(source.find('\n'), source.size()));
-  if (!running->only_compiles) make_globals(lua);
-  int status = luaL_loadbufferx(lua, source.data(), source.size(), "@user_script", "t");
-  const bool is_compiled = status == LUA_OK;
-  if (is_compiled && running->only_compiles) return 0;
-  lua_sethook(
-      lua, [](lua_State*, lua_Debug*) { stop_script(Bound::instructions); }, LUA_MASKCOUNT,
-      instructions_max(running->call->bounds));
-  if (is_compiled) status = lua_pcall(lua, 0, 1, 0);
-  if (status == LUA_ERRMEM) return lua_error(lua);
-  lua_gc(lua, LUA_GCSTOP);
-  if (status == LUA_OK) take_result(lua, 0, &running->result);
-  if (status != LUA_OK)
-    take_error(lua, is_compiled ? "ERR " : "ERR Error compiling script (new function): ");
+  const ScriptRun& run = *running;
+  if (run.keys != nullptr) {
+    open_environment(lua, open_redis_table, run.keys->absent().random->next());
+    set_list(lua, "KEYS", run.call->keys);
+    set_list(lua, "ARGV", run.call->values);
+  }
+  lua_pushcfunction(lua, describe_error);
+  if (load_text(lua, run.code, "@user_script") != 0) {
+    take_error(lua, "ERR Error compiling script (new function): ");
+  } else if (run.keys != nullptr) {
+    lua_sethook(lua, count_instructions, LUA_MASKCOUNT, kInstructionsPerStep);
+    const int status = lua_pcall(lua, 0, 1, -2);
+    if (status == 0) take_result(lua, 0, &running->result);
+    if (status != 0) take_error(lua, status == LUA_ERRRUN ? "" : "ERR ");
+  }
   return 0;
 }
 
 void run_within_bounds() {
   if (sigsetjmp(running->escape, 0) != 0) return;  // NOLINT(cert-err52-cpp)
-  lua_State* lua = lua_newstate(allocate, nullptr);
+  lua_State* lua = running->lua = lua_newstate(allocate, nullptr);
+  lua_gc(lua, LUA_GCSTOP, 0);
+  lua_gc(lua, LUA_GCSETSTEPMUL, 0);  // A step then has no limit, and does a full collection.
   may_escape = 1;
-  lua_pushcfunction(lua, run_protected);
-  if (lua_pcall(lua, 0, 0, 0) != LUA_OK) running->exceeded = Bound::memory;
+  if (lua_cpcall(lua, run_protected, nullptr) != 0) running->exceeded = Bound::memory;
   may_escape = 0;
 }
 
+Reply reply_to(ScriptRun& run) {
+  if (run.exceeded != Bound::none)
+    return limit_error("the script was stopped at its limit of " +
+                       bound_text(run.exceeded, run.call->bounds) + ", and has changed nothing");
+  if (limit_of(run.result)) {
+    // A script may have caught a refusal, and raised its text again.
+    if (run.result.text.starts_with("ERR ")) return limit_error(run.result.text.substr(4));
+  } else if (!run.failed_at.empty()) {
+    run.result.text += " script: " + sha1_hex(run.call->source) + ", on " + run.failed_at + ".";
+  }
+  return std::move(run.result);
+}
+
 Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
+  ScriptHeader header;
+  if (auto error = parse_script_header(call.source, &header)) return *error;
+  if (call.is_read_only && header.size > 0 && !header.forbids_writes)
+    return Reply::error("ERR Can not execute a script with write flag using *_ro command.");
   const auto run = std::make_unique<ScriptRun>();
   run->call = &call;
   run->keys = keys;
-  run->chunks = &compiled_chunks();
-  const BytesView first_line = call.source.substr(0, call.source.find('\n'));
-  run->is_read_only = call.is_read_only || (first_line.starts_with("#!") &&
-                                            first_line.find("no-writes") != BytesView::npos);
-  run->only_compiles = keys == nullptr;
+  run->code = call.source.substr(header.size);
+  run->is_read_only = call.is_read_only || header.forbids_writes;
   if (keys != nullptr) keys->begin_undo();
   const uint64_t refusals = keys != nullptr ? keys->refusals() : 0;
   running = run.get();
@@ -487,13 +577,7 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   if (keys != nullptr)
     keys->end_undo(run->exceeded != Bound::none || limit_of(run->result).has_value() ||
                    (run->result.is_error() && keys->refusals() > refusals));
-  if (run->exceeded != Bound::none)
-    return limit_error("the script was stopped at its limit of " +
-                       bound_text(run->exceeded, call.bounds) + ", and has changed nothing");
-  // A script may have caught a refusal, and raised its text again.
-  if (limit_of(run->result) && run->result.text.starts_with("ERR "))
-    return limit_error(run->result.text.substr(4));
-  return std::move(run->result);
+  return reply_to(*run);
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
-// Runs one Lua script, in an interpreter of its own that is then thrown away.
+// Runs one script in Lua 5.1, in an interpreter of its own that is then thrown away.
 //
-// A script has no files, processes, modules, coroutines, bytecode or debug library. It is stopped
-// at a bound on its instructions, its memory, or its processor time; the last covers library
-// functions, such as a pattern match, in which no instructions are counted. What a script has
-// written before it was stopped is undone. So are the writes of one that fails for any other
-// limit that Redis does not have.
+// A script has no files, processes, modules, bytecode or debug library (lua_environment.h). It is
+// stopped at a bound on its instructions, its memory, its reply, or its processor time; the last
+// covers library functions, such as a pattern match, in which no instructions are counted. The
+// script cannot catch that, and what it has written is undone. So are the writes of one that fails
+// for any other limit that Redis does not have.
 //
 // Only one thread of a process may run scripts, since the time bound uses a signal.
 #pragma once
@@ -14,6 +14,10 @@
 #include "libkv/gateway/redis/execution/key_set.h"
 
 namespace kv::redis {
+
+/// The limit on a script's text, and on any text that it compiles, and the error beyond it.
+inline constexpr size_t kScriptBytesMax = 1U << 20;
+inline constexpr const char* kScriptTooLarge = "LIMIT a script has at most 1MiB";
 
 struct ScriptBounds {
   Duration time = 2s;  ///< Of the processor. It also sets the number of instructions.

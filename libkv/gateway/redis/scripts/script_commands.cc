@@ -3,13 +3,11 @@
 #include <set>
 
 #include "libkv/gateway/redis/scripts/lua_sandbox.h"
-#include "libkv/gateway/redis/scripts/lua_text.h"
 
 namespace kv::redis {
 
 namespace {
 
-constexpr size_t kScriptBytesMax = 1u << 20;
 constexpr Duration kTransactionScriptTimeMax = 1s;
 
 Reply scripts_are_off() {
@@ -18,11 +16,11 @@ Reply scripts_are_off() {
 
 /// Returns the script's hash, or an error.
 Reply load_script(const std::string& source, SharedState& shared) {
-  if (source.size() > kScriptBytesMax) return limit_error("a script has at most 1MiB");
+  if (source.size() > kScriptBytesMax) return Reply::error(kScriptTooLarge);
   const std::string hash = sha1_hex(source);
   if (!shared.scripts.find(hash)) {
     if (auto error = check_script(source)) return *error;
-    shared.scripts.add(hash, with_numeric_loops(source));
+    shared.scripts.add(hash, source);
   }
   return Reply::bulk(hash);
 }
@@ -86,8 +84,13 @@ Reply script_command(const Arguments& arguments, SharedState& shared) {
   const std::string action = lower_case(arguments[1]);
   if (action == "load")
     return arguments.size() == 3 ? load_script(arguments[2], shared) : arity_error("script|load");
-  if (action == "kill") return Reply::error("NOTBUSY No scripts in execution right now.");
+  if (action == "kill")
+    return arguments.size() == 2 ? Reply::error("NOTBUSY No scripts in execution right now.")
+                                 : arity_error("script|kill");
   if (action == "flush") {
+    if (arguments.size() > 3 || (arguments.size() == 3 && !is_word(arguments[2], "sync") &&
+                                 !is_word(arguments[2], "async")))
+      return Reply::error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     shared.scripts.clear();
     return Reply::ok();
   }

@@ -6,7 +6,6 @@
 #include <rapidcheck/gtest.h>
 
 #include "libkv/gateway/redis/commands/pattern.h"
-#include "libkv/gateway/redis/scripts/lua_sandbox.h"
 
 namespace kv::redis {
 namespace {
@@ -22,23 +21,10 @@ class KeyCommandsTest : public ::testing::Test {
     return find_key_command(arguments[0])->run(key_, arguments);
   }
   std::string run(const Arguments& arguments) { return text_of(reply_to(arguments)); }
-  std::string eval(const std::string& source) {
-    KeySet keys({.now = key_.now, .random = &random_}, {});
-    keys.add("k", key_, true);
-    const Reply reply = run_script({source, {"k"}, {}}, keys);
-    key_ = std::move(keys.use("k"));
-    return text_of(reply);
-  }
 
   Random random_{1};
   KeyState key_{.now = WallTime(1000s), .stored_bytes_max = 20, .random = &random_};
 };
-
-// Redis writes "3". Release 0.3.0 documents "3.0", so scripts may have stored fields by such names.
-TEST_F(KeyCommandsTest, ConcatenationWritesAWholeFloatAsReleased) {
-  EXPECT_EQ(eval("return '' .. 6 / 2"), "$3\r\n3.0\r\n");
-  EXPECT_EQ(eval("return '' .. tostring(6 / 2)"), "$1\r\n3\r\n");
-}
 
 TEST_F(KeyCommandsTest, RelativeAndAbsoluteTimesAreKeptApart) {
   run({"set", "k", "v", "px", "1500"});
@@ -144,19 +130,6 @@ TEST_F(KeyCommandsTest, RandomFieldsRepeatOnlyForANegativeCount) {
       text_of(reply_to({"hrandfield", "k", "1", "withvalues"}), true).starts_with("*1\r\n*2\r\n"));
 }
 
-TEST_F(KeyCommandsTest, AScriptKeepsItsWritesAfterAnErrorButNotAfterALimit) {
-  EXPECT_EQ(eval("redis.call('set', KEYS[1], 4 / 2) error('no')"), "-ERR user_script:1: no\r\n");
-  EXPECT_TRUE(eval("redis.call('del', KEYS[1]) while true do end")
-                  .starts_with("-LIMIT the script was stopped"));
-  EXPECT_EQ(run({"get", "k"}), "$1\r\n2\r\n");
-  EXPECT_EQ(key_.writes, 1u);
-}
-
-TEST_F(KeyCommandsTest, AScriptLeavesNothingForTheNext) {
-  eval("rawset(_G, 'left', 1) string.upper = nil");
-  EXPECT_EQ(eval("return {rawget(_G, 'left') or 0, ('a'):upper()}"), "*2\r\n:0\r\n$1\r\nA\r\n");
-}
-
 RC_GTEST_PROP(StoredValue, EveryStringComesBackAsThatString,
               (const std::string& tail, bool is_reserved)) {
   const std::string text = (is_reserved ? "\xffkv-redish" : "") + tail;
@@ -164,14 +137,6 @@ RC_GTEST_PROP(StoredValue, EveryStringComesBackAsThatString,
   RC_ASSERT(stored.size() == stored_bytes_of_string(text));
   RC_ASSERT(std::get<std::string>(decode_value(stored)) == text);
   RC_ASSERT(is_reserved || stored == text);
-}
-
-TEST_F(KeyCommandsTest, ATableIsAlwaysEncodedAsTheSameBytes) {
-  const std::string table =
-      "{yak = 1, owl = 1, elk = 1, cat = 1, ant = 1, hen = 1, bee = 1, fox = 1, pig = 1, dog = 1}";
-  for (const char* encode : {"return cjson.encode", "return cmsgpack.pack"})
-    EXPECT_EQ(eval(encode + table + ":gsub('%A', '')"),
-              "$30\r\nantbeecatdogelkfoxhenowlpigyak\r\n");
 }
 
 TEST(Patterns, MatchAsRedisDoes) {

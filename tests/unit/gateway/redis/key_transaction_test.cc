@@ -197,7 +197,7 @@ TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
   ASSERT_EQ(before.size(), 2u);
   const std::string script = "eval \"local e = redis.call('lpop', 'from') redis.call(";
   const char* many_copies =
-      "'rpush', 'to', unpack(setmetatable({}, {__index = function() return e end}), 1, 900))\" 0";
+      "'rpush', 'to', unpack((function(t) for i = 1, 900 do t[i] = e end return t end){}))\" 0";
   for (const char* rest : {"'rpush', 'to', e)\" 2 from to", "'rpush', 'to', e)\" 1 from",
                            "'set', 'from', e:rep(60))\" 1 from", "'set', e, 1)\" 0", many_copies}) {
     EXPECT_EQ(run(script + rest), "-LIMIT") << rest;
