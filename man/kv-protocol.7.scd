@@ -249,19 +249,20 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64],
-                was_handed_on bool, old_bytes u64}
+                was_handed_on bool, old_bytes u64, was_unchanged bool}
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
                 queued duration, timeout duration}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
-                record record {, fallbacks u8}
+                record record {, fallbacks u8, hides_equal bool}
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
                 watch watch_ask, span span, until duration, clock u64, queued duration,
-                intents u8, reads_values_once bool, timeout duration, coverage u8}
+                intents u8, reads_values_once bool, timeout duration, coverage u8,
+                shows_equal bool}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
@@ -301,8 +302,9 @@ The value expires _ttl_ after it is minted; 0 selects the keyspace's ttl, if any
 _restores_ marks a sibling from a backup, for which the higher limit on siblings applies (*LIMITS*).
 
 In *PutDone*, _slots_ is the number of replicas that have the value on disk, and _needed_ is W. _hints_ is the number of fallbacks
-and refilling replicas that counted towards W. _fallbacks_ in *GetDone* is the same for R. _old\_bytes_ is only for
-coordinators: it is the size of the value that a lock has found.
+and refilling replicas that counted towards W. _fallbacks_ in *GetDone* is the same for R. _old\_bytes_ and
+_was\_unchanged_ are only for coordinators. _hides\_equal_ says that further siblings have the same value as a returned one;
+a scan with _shows\_equal_ returns them.
 
 *ClientGet* is answered _ok_ with one or more siblings, or _not\_found_ with none. To resolve siblings, put the merged value with
 _mode_ 1 and the record's context. A deleted key also has a context, with which a put replaces the tombstone.
@@ -686,7 +688,7 @@ Coordinators and kv-repairs exchange these with kv-nodes:
 44 RegisterStep   id, epoch, time_left, keyspace, key, verb u8, ballot, record, parent ballot,
                   oldest_in_doubt ballot, settles bool, locks bool, locked_value_bytes u64
 45 RegisterTold   id, answer, epoch, time u64, record, round, ancestors list of ballot,
-                  is_at_limit bool
+                  is_at_limit bool {, run u64, writes u64, last_write u64}
 46 PollChanges    id, watcher u64, wait duration, keyspace, keys list of bytes, from bytes,
                   to bytes, run u64, position u64, of_intents bool
 47 ChangesPolled  id, answer, run u64, position u64, lost bool, overflowed bool, keys list of bytes,

@@ -122,7 +122,10 @@ struct CoordinatorService::Receiver {
     service.route(std::move(answer), now);
   }
   void on(msg::PutFound&& answer) const { service.route(std::move(answer), now); }
-  void on(msg::RegisterTold&& answer) const { service.route(std::move(answer), now); }
+  void on(msg::RegisterTold&& answer) const {
+    service.transactions_.note_writes(service.answering_, answer);
+    service.route(std::move(answer), now);
+  }
   void on(msg::ScanPageDone&& answer) const { service.route(std::move(answer), now); }
   void on(msg::Done&& answer) const { service.route(std::move(answer), now); }
   void on(msg::ChangesPolled&& answer) const {

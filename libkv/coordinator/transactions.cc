@@ -106,7 +106,10 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
   running.steps = std::move(actions.steps);
   running.answers.resize(running.steps.size());
   msg::RequestId id = number << kRequestIdBits;
+  const auto counts =
+      actions.is_snapshot ? std::make_shared<const WriteCounts>(write_counts_) : nullptr;
   for (RegisterRequest& step : running.steps) {
+    step.counts_before = counts;
     step.id = id++;
     step.keyspace_id = running.keyspace;
     step.arrived = at.now;

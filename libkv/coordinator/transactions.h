@@ -64,6 +64,11 @@ class Transactions {
   /// Begins or ends a pause for a backup. Returns false if that changes nothing.
   bool pause(const msg::PauseTransactions& request, Instant now, bool is_passed_on);
 
+  /// Call it for each answer of a kv-node's registers.
+  void note_writes(MemberNumber member, const msg::RegisterTold& told) {
+    if (told.run != 0) write_counts_[member] = {told.run, told.writes};
+  }
+
   /// These take what the coordinator would send to kStepClient.
   void on_reply(msg::PutDone answer, const Moment& at);
   void on_underway(const msg::Underway& underway, const Moment& at);
@@ -129,6 +134,7 @@ class Transactions {
   uint64_t next_number_ = 1;
   std::map<uint64_t, Running> running_;
   std::map<PutId, Settling> settling_;  ///< By attempt.
+  WriteCounts write_counts_;
   TransactionTurns turns_;
   TransactionPauses pauses_;
   WakeQueue wakes_;

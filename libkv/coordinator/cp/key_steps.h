@@ -21,6 +21,7 @@ struct StepActions {
   /// The primary's intent of an attempt that has ended. An IntentSettler must remove its locks.
   SharedIntent release;
   std::optional<Instant> wake_at;  ///< Call on_tick() then. It replaces an earlier request.
+  bool is_snapshot = false;  ///< The steps are reads, whose answers are to tell `was_unchanged`.
   bool finished = false;
 
   RegisterRequest& add(BytesView key, RegisterChange change, Instant deadline) {

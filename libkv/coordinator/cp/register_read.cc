@@ -55,6 +55,9 @@ void RegisterRead::look(const Step& step) {
     const RegisterFacts facts{plan_->epoch(), answers_.agreed(), majority};
     step.out.reply = reply_to(request_, Answer::ok, version_of(held->record, held->round),
                               held->record, step.at.wall, facts);
+    if (request_.counts_before)
+      std::get<msg::PutDone>(*step.out.reply).was_unchanged =
+          answers_.unchanged_since(*request_.counts_before, held->record.ballot) >= majority;
     step.out.finished = true;
   } else if (expires || answers_.all_told() || answers_.possible() < majority) {
     go_on_as_round(step);

@@ -1,6 +1,8 @@
 // A client's request for a linearizable key, and its reply (coordinator/cp/register_machine.h).
 #pragma once
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -11,6 +13,12 @@
 #include "libkv/model/register.h"
 
 namespace kv {
+
+/// The number of writes that a kv-node's process was known to have made at some moment.
+struct WriteCount {
+  uint64_t run = 0, writes = 0;
+};
+using WriteCounts = std::map<MemberNumber, WriteCount>;
 
 /// A get, a put, a delete, or a step of a transaction.
 struct RegisterRequest {
@@ -44,6 +52,8 @@ struct RegisterRequest {
   bool handed_on = false;      ///< By another coordinator: it is not handed on again.
   bool traced = false;
   bool takes_word = false;  ///< Its client knows the message Underway.
+  /// For a read of a snapshot: the counts when its pass began.
+  std::shared_ptr<const WriteCounts> counts_before;
 };
 
 /// For the coordinator that all hand theirs to (coordinator/register_handover.h).

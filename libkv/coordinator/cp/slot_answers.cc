@@ -126,6 +126,15 @@ bool SlotAnswers::all_told() const {
   });
 }
 
+size_t SlotAnswers::unchanged_since(const WriteCounts& counts, const Ballot& ballot) const {
+  return slots_where([&](const Part& part) {
+    const auto before = counts.find(part.member);
+    return part.state == State::yes && part.told.record.ballot == ballot &&
+           before != counts.end() && before->second.run == part.told.run &&
+           before->second.writes >= part.told.last_write;
+  });
+}
+
 std::vector<MemberNumber> SlotAnswers::silent() const {
   std::vector<MemberNumber> members;
   for (const Part& part : parts_)

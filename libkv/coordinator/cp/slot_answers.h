@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/coordinator/cp/register_request.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/patience.h"
@@ -45,6 +46,8 @@ class SlotAnswers {
   std::span<const Ballot> ancestors_of(const Ballot& ballot) const;
   /// The record that so many slots hold under one ballot, whatever the others hold; null: none is.
   const msg::RegisterTold* held_by(size_t slots) const;
+  /// Counts the slots that hold the record of this ballot, and have not written the key since then.
+  size_t unchanged_since(const WriteCounts& counts, const Ballot& ballot) const;
   /// Members that take part in no round, as they are being filled.
   std::vector<MemberNumber> silent() const;
   size_t bytes() const;  ///< Of the values that were told.

@@ -135,15 +135,18 @@ void TransactionDriver::on_tick(const Moment& at, StepActions* actions) {
 
 void TransactionDriver::read_all(StepActions* actions) {
   phase_ = Phase::reading;
+  actions->is_snapshot = true;
   for (size_t i = 0; i < found_.size(); ++i)
     actions->add(key(i), change_at(i, ChangeVerb::read), commit_deadline_);
 }
 
 void TransactionDriver::on_reads(const StepAnswers& answers, StepActions* actions) {
-  bool is_same = passes_++ > 0;
+  const bool has_earlier_pass = passes_++ > 0;
+  bool is_same = true;  // Each key had its value at the moment at which this pass began.
   for (size_t i = 0; i < answers.size(); ++i) {
     if (answers[i].answer == Answer::conflict) return refuse(i, actions);
-    is_same = is_same && found_by(answers[i]).context == found_[i].context;
+    is_same = is_same && (answers[i].was_unchanged ||
+                          (has_earlier_pass && found_by(answers[i]).context == found_[i].context));
     found_[i] = found_by(answers[i]);
   }
   if (refuses_size(actions)) return;

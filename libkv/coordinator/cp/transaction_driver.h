@@ -16,9 +16,11 @@
 // - The commit succeeds only if the primary's intent is still pending. Anybody may abort it once
 //   the intent's patience is over. The next attempt then asks for twice the patience.
 //
-// A transaction that changes nothing takes no locks at first: it reads all keys until two passes
-// find the same versions. If writers keep that from happening, it locks the keys, and then checks
-// that the primary is still locked.
+// A transaction that changes nothing takes no locks at first. It reads all keys, until each is
+// known to have had its value when that pass began. That holds if the pass before found the same
+// version, or if a majority of the replicas has not written the key since the coordinator last
+// heard their counts of writes before the pass. If writers keep that from happening, it locks the
+// keys, and then checks that the primary is still locked.
 //
 // A *hold* (msg::ClientTxn) is such a read with locks, which it leaves in place. The transaction
 // that continues it, at any coordinator, is the same attempt: it adds its changes to the intents,

@@ -179,6 +179,7 @@ void CopyTarget::commit(const TablePointer& table) {
 
 void CopyTarget::on_committed(const TablePointer& table, const Status& status) {
   --commits_;
+  core_.store.recent_writes.note_all();
   if (status) {
     // A write that has found its key absent must read it again.
     if (!KV_PLANTED(keep_reads_over_ingests)) core_.turns.forget_reads();

@@ -176,6 +176,11 @@ void Registers::tell(const AskedPointer& asked, Record record) {
   if (const Ballot& oldest = asked->request().oldest_in_doubt; !oldest.is_none())
     told.ancestors = ancestry_.ancestors(record.ballot, oldest);
   told.record = std::move(record);
+  if (asked->request().verb == msg::RegisterVerb::read) {
+    told.run = core_.run;
+    told.writes = core_.store.recent_writes.count();
+    told.last_write = core_.store.recent_writes.last_of(asked->engine_key);
+  }
   told.is_at_limit = core_.partitions.is_at_limit(asked->request().keyspace);
   told.round = core_.partitions.round_of(asked->partition);
   if (core_.store.durable.is_durable(asked->engine_key) || KV_PLANTED(show_before_durable))

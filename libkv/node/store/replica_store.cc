@@ -46,6 +46,9 @@ Result<Sequence> ReplicaStore::apply(const WriteBatch& batch) {
   KV_ASSERT(!batch.empty());
   if (stopping) return fail(ErrorKind::busy, "the node is stopping");
   if (!KV_PLANTED(damage_noted_late)) KV_TRY(note_damage());
+  if (!KV_PLANTED(forget_recent_writes))
+    WriteBatch::for_each(batch.encoded(),
+                         [this](const auto& each) { recent_writes.note(each.key); });
   return durable.apply(batch, durability);
 }
 
@@ -56,6 +59,7 @@ bool ReplicaStore::refuses_values() const {
 
 Status ReplicaStore::drop(const std::vector<KeyRange>& ranges) {
   KV_TRY(note_damage());
+  recent_writes.note_all();
   for (const KeyRange& range : ranges) {
     const auto done = durable.drop_range(range, durability);
     if (!done) return fail(done.error());

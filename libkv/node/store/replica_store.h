@@ -11,6 +11,7 @@
 #include "libkv/meta/lane_commit.h"
 #include "libkv/node/store/durable_queue.h"
 #include "libkv/node/store/leaves.h"
+#include "libkv/node/store/recent_writes.h"
 #include "libkv/node/store/write_gate.h"
 #include "libkv/storage/engine.h"
 
@@ -41,6 +42,7 @@ struct ReplicaStore {
   const Durability durability;
   DurableQueue durable;
   WriteGate write_gate;
+  RecentWrites recent_writes;
   bool stopping = false;
   bool disk_is_full = false;
   /// Rows about the damage that recovery found, until they are written. A full disk delays that.

@@ -141,8 +141,10 @@ struct PutDone {
   std::vector<KeyRecord> records = {};
   bool was_handed_on = false;  ///< The key is contended, so another coordinator has run the rounds.
   uint64_t old_bytes = 0;      ///< For a lock: the size of the key's value.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
-  static constexpr size_t kLaterFields = 6;
+  /// For a snapshot's read: the key already had this value when the pass began.
+  bool was_unchanged = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
+  static constexpr size_t kLaterFields = 7;
 };
 
 /// What a transaction does with a key. On the wire: never change.

@@ -289,7 +289,11 @@ struct RegisterTold {
   std::vector<kv::Ballot>
       ancestors;             ///< Of `record`, its own ballot first, if they were asked for.
   bool is_at_limit = false;  ///< The kv-node has used up its share of the keyspace's bytes_max.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  /// For a read: the process's run, the writes that it has made, and a number that is not below
+  /// that of the key's last write. 0.6.0 leaves them 0.
+  uint64_t run = 0, writes = 0, last_write = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.
