@@ -68,6 +68,7 @@ struct SharedState {
   WorkBudget reserve{settings.gateway.memory_bytes_max / 64};
   Random random;
   KeyQueues queues;
+  size_t writes_in_flight = 0;  ///< The operations of all connections that may write.
   /// Calls that advance() makes once.
   std::vector<std::function<void()>> due;
   RecentTexts scripts{16u << 20};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "libkv/base/planted.h"
@@ -20,25 +21,29 @@ bool lists_tags(const KeyStep& step) {
   return examines_tags(*step.command);
 }
 
+void sort_and_unique(std::vector<BytesView>* keys) {
+  std::ranges::sort(*keys);
+  keys->erase(std::unique(keys->begin(), keys->end()), keys->end());
+}
+
 }  // namespace
 
 bool CommandSequence::Unit::may_write() const {
   return std::ranges::any_of(steps(), &KeyStep::may_write);
 }
 
-std::vector<std::string> CommandSequence::Unit::keys() const {
-  std::vector<std::string> all;
-  for (const auto& [key, version] : job->watched()) all.push_back(key);
+void CommandSequence::Unit::add_keys(std::vector<BytesView>* keys) const {
+  for (const auto& [key, version] : job->watched()) keys->push_back(key);
   for (const KeyStep& step : steps()) {
     if (step.is_plain()) {
-      all.push_back(step.arguments[1]);
+      keys->push_back(step.arguments[1]);
+    } else if (step.script) {
+      keys->insert(keys->end(), step.arguments.begin(), step.arguments.end());
     } else {
-      std::ranges::move(step.keys(), std::back_inserter(all));
+      for (const size_t i : key_positions(*step.command, step.arguments))
+        keys->push_back(step.arguments[i]);
     }
   }
-  std::ranges::sort(all);
-  all.erase(std::unique(all.begin(), all.end()), all.end());
-  return all;
 }
 
 void CommandSequence::add(KeyJob job, Respond respond) {
@@ -111,18 +116,20 @@ size_t CommandSequence::run_length() const {
   // In its queue, a busy key's commands share a put with those of other connections. Transactions
   // would have to take turns at it, which pays only for long ones.
   const bool avoids_busy_keys = waiting_.size() < thresholds.redis_long_run;
-  const auto is_busy = [&](const std::string& key) {
+  const auto is_busy = [&](BytesView key) {
     return shared_.queues.is_being_written(first.job->keyspace(), key);
   };
-  std::set<std::string> keys;
+  std::set<BytesView> keys;
   size_t length = 0, bytes = 0, on_first_keys = 0, round_trips = 0;
   bool has_busy_key = false, writes = false, needs_transaction = false;
-  std::vector<std::string> previous_keys;
+  std::vector<BytesView> own, previous_keys;
   for (; length < std::min(waiting_.size(), run_length_max_); ++length) {
     const Unit& unit = waiting_[length];
     if (length > 0 && (!may_share_run(first, unit) || unit.job->has_failed())) break;
     for (const KeyStep& step : unit.steps()) bytes += bytes_of(step.arguments);
-    std::vector<std::string> own = unit.keys();
+    own.clear();
+    unit.add_keys(&own);
+    sort_and_unique(&own);
     const size_t keys_before = keys.size();
     keys.insert(own.begin(), own.end());
     if (keys.size() > keys_before) {
@@ -134,10 +141,13 @@ size_t CommandSequence::run_length() const {
     writes = writes || unit.may_write();
     needs_transaction = needs_transaction || own.size() != 1;
     round_trips += own != previous_keys ? 1 : 0;
-    previous_keys = std::move(own);
+    previous_keys.swap(own);
   }
+  // A transaction saves round trips, but costs the cluster more for each key. So the more other
+  // connections keep the cluster busy, the longer a run must be.
   const size_t round_trips_min =
-      writes ? thresholds.redis_writing_run_min : thresholds.redis_reading_run_min;
+      writes ? std::max(thresholds.redis_writing_run_min, shared_.writes_in_flight)
+             : thresholds.redis_reading_run_min;
   const bool pays = needs_transaction || round_trips >= round_trips_min;
   return pays || on_first_keys == 0 ? length : on_first_keys;
 }
@@ -151,13 +161,15 @@ void CommandSequence::start(Run run) {
   operation.may_delete_in_parts = is_lone_step && first.steps()[0].script &&
                                   !job.is_transaction() &&
                                   shared_.queues.facts_of(job.keyspace()).cache_ttl > Duration();
-  std::vector<std::string> keys;
-  for (const Unit& unit : run) std::ranges::move(unit.keys(), std::back_inserter(keys));
-  std::ranges::sort(keys);
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::vector<BytesView> named;
+  named.reserve(run.size());
+  for (const Unit& unit : run) unit.add_keys(&named);
+  sort_and_unique(&named);
+  std::vector<std::string> keys(named.begin(), named.end());
   if (operation.may_delete_in_parts && keys.size() > thresholds.redis_bulk_arguments) keys.clear();
   if (keys.size() > thresholds.redis_transaction_keys)
     return on_failure(std::move(run), too_many_keys_error(thresholds.redis_transaction_keys));
+  operation.steps.reserve(run.size());
   for (const Unit& unit : run) {
     for (KeyStep& step : unit.steps()) {
       // A lone step is never redone, so it needs no copy.
@@ -171,7 +183,11 @@ void CommandSequence::start(Run run) {
   // A run leaves half of the time for redoing it.
   const Duration waited = std::max(job.is_split() ? Duration() : job.waited(),
                                    operation.is_run ? shared_.settings.timeout / 2 : Duration());
-  operation.done = [self = shared_from_this(), run = std::move(run)](KeyOutcome outcome) mutable {
+  const size_t writes = operation.may_write() ? 1 : 0;
+  shared_.writes_in_flight += writes;
+  operation.done = [self = shared_from_this(), run = std::move(run),
+                    writes](KeyOutcome outcome) mutable {
+    self->shared_.writes_in_flight -= writes;
     self->on_outcome(std::move(run), std::move(outcome));
   };
   ++in_flight_;
@@ -259,24 +275,25 @@ void CommandSequence::find_unavailable_keys(Run run) {
   struct Search {
     Run run;
     size_t reads_left = 0;
-    std::map<std::string, Reply> failures = {};
+    std::map<std::string, Reply, std::less<>> failures = {};
   };
-  std::set<std::string> keys;
-  for (const Unit& unit : run)
-    for (std::string& key : unit.keys()) keys.insert(std::move(key));
+  std::vector<BytesView> named;
+  for (const Unit& unit : run) unit.add_keys(&named);
+  const std::set<std::string> keys(named.begin(), named.end());
   const std::string keyspace = run.front().job->keyspace();
   const auto search = std::make_shared<Search>(Search{std::move(run), keys.size() + 1});
   const auto on_read = [self = shared_from_this(), search] {
     if (--search->reads_left > 0) return;
     Run others;
     for (Unit& unit : search->run) {
-      const std::vector<std::string> own = unit.keys();
-      const auto failed = std::ranges::find_if(
-          own, [&](const std::string& key) { return search->failures.contains(key); });
+      std::vector<BytesView> own;
+      unit.add_keys(&own);
+      const auto failed =
+          std::ranges::find_if(own, [&](BytesView key) { return search->failures.contains(key); });
       if (failed == own.end()) {
         others.push_back(std::move(unit));
       } else {
-        self->fail(unit, search->failures.at(*failed));
+        self->fail(unit, search->failures.find(*failed)->second);
       }
     }
     if (search->failures.empty()) self->run_singly_ = others.size();

@@ -19,8 +19,6 @@
 
 #include <deque>
 #include <memory>
-#include <set>
-#include <string>
 #include <vector>
 
 #include "libkv/gateway/redis/execution/key_jobs.h"
@@ -50,8 +48,8 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
 
     std::span<KeyStep> steps() const { return job->steps(range); }
     bool may_write() const;
-    /// Returns the keys that it names or watches, sorted and each once.
-    std::vector<std::string> keys() const;
+    /// Adds the keys that it names or watches.
+    void add_keys(std::vector<BytesView>* keys) const;
   };
   using Run = std::vector<Unit>;
   static constexpr size_t kRunLengthMax = limits::transaction_keys_max;

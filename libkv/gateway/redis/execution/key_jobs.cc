@@ -53,6 +53,11 @@ RunningJob::RunningJob(KeyJob job, SharedState& shared, Respond respond)
       is_transaction_(job.is_transaction),
       respond_(std::move(respond)),
       bytes_of_all_jobs_(shared.unfinished_reply_bytes) {
+  if (JobPart* lone = is_transaction_ ? nullptr : job.parts.data();
+      lone != nullptr && lone->spread == KeySpread::one) {
+    steps_ = std::move(lone->steps);
+    return;
+  }
   for (JobPart& part : job.parts) {
     if (part.steps.empty()) {
       parts_.push_back({replies_.size(), 1});
@@ -73,7 +78,7 @@ bool RunningJob::is_separable() const {
 }
 
 bool RunningJob::is_all_or_nothing() const {
-  return is_transaction_ || parts_[0].spread == KeySpread::pairs;
+  return is_transaction_ || (!is_lone_step() && parts_[0].spread == KeySpread::pairs);
 }
 
 bool RunningJob::splits_after(const Reply& error) const {
@@ -90,6 +95,7 @@ bool RunningJob::splits_after(const Reply& error) const {
 }
 
 std::vector<StepRange> RunningJob::split(bool by_keys) {
+  if (is_lone_step()) return {all()};
   if (by_keys) {
     std::vector<size_t> order(steps_.size());
     std::iota(order.begin(), order.end(), 0);
@@ -128,6 +134,10 @@ void RunningJob::count_reply(Reply* reply) {
 }
 
 bool RunningJob::finish(StepRange range, std::span<Reply> replies) {
+  if (is_lone_step()) {
+    respond_(std::move(replies[0]));
+    return false;
+  }
   for (size_t i = 0; i < range.size(); ++i) {
     Reply& reply = replies_[places_[range.begin + i]] = std::move(replies[i]);
     if (is_split_) count_reply(&reply);

@@ -86,6 +86,8 @@ class RunningJob {
     bool writes = false;
   };
 
+  /// The usual command has one step, whose reply needs no bookkeeping.
+  bool is_lone_step() const { return !is_transaction_ && parts_.empty(); }
   void count_reply(Reply* reply);
   bool end(StepRange range);
 

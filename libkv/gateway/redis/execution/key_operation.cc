@@ -25,6 +25,7 @@ KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& l
   const std::vector<KeyStep>& steps = operation.steps;
   const uint64_t refusals = keys.refusals();
   KeyOutcome outcome;
+  outcome.replies.reserve(steps.size());
   const uint64_t writes = keys.writes();
   const bool has_several = steps.size() > 1;
   const Instant began = has_several ? link.now() : Instant();

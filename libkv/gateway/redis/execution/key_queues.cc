@@ -88,8 +88,8 @@ void KeyQueues::advance_line(Queue& queue) {
   }
 }
 
-bool KeyQueues::is_being_written(const std::string& keyspace, const std::string& key) const {
-  const auto found = queues_.find(keyspace + '\0' + key);
+bool KeyQueues::is_being_written(const std::string& keyspace, BytesView key) const {
+  const auto found = queues_.find((keyspace + '\0').append(key));
   if (found == queues_.end()) return false;
   const Queue& queue = found->second;
   return !queue.line.empty() || queue.batch > 0 ||

@@ -68,7 +68,7 @@ class KeyQueues {
   /// transaction may stand.
   void add_bulk(const std::string& keyspace, BulkFeeder::Bulk bulk);
   /// Returns true if an operation that may write the key is under way.
-  bool is_being_written(const std::string& keyspace, const std::string& key) const;
+  bool is_being_written(const std::string& keyspace, BytesView key) const;
   /// Begins the batches of all that was added. Call it after each round of input and replies.
   void advance();
   Instant next_wake() const {

@@ -101,8 +101,10 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
   if (has_written_too_much_) return too_many_bytes_error(bytes_max());
   const bool reads_values = needs_value(command, arguments);
   const bool lists_tags = absent_.cache_ttl > Duration() && examines_tags(command);
-  std::vector<Entry*> entries;
-  std::vector<KeyState*> states;
+  std::vector<Entry*>& entries = command_entries_;
+  std::vector<KeyState*>& states = command_states_;
+  entries.clear();
+  states.clear();
   for (const size_t position : key_positions(command, arguments)) {
     Entry* entry = find(arguments[position], need);
     if (entry == nullptr) return refusal();

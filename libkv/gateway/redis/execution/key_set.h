@@ -122,6 +122,9 @@ class KeySet {
   size_t declared_ = 0, unread_bytes_ = 0, written_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
   std::set<std::string> unread_deletes_, listed_tags_;
+  // These two are for the present command. They are kept for their capacity.
+  std::vector<Entry*> command_entries_;
+  std::vector<KeyState*> command_states_;
   std::vector<std::map<Entry*, Saved>> undo_;
   uint64_t refusals_ = 0;
   bool has_guessed_ = false, has_overflowed_ = false, has_written_too_much_ = false;
