@@ -153,12 +153,12 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.always\_atomic* = true or false; default *false*
-	Whether MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and every MULTI are atomic over all their keys, or else refused. See ATOMICITY
-	in *kv-redis*(8).
+	Whether a command that is too large for a transaction is always refused, and never split. It overrides _redis.atomic\_multi_.
+	See ATOMICITY in *kv-redis*(8).
 
 *redis.atomic\_multi* = true or false; default *true*
-	Whether MULTI and MSET are atomic over all their keys where they can be. With _false_ they are faster, but a MULTI without
-	WATCH can release a lock before its other writes are stored.
+	Whether commands on several keys are atomic, and pipelines keep their order. With _false_ both hold only for each key. That is
+	faster, but a pipeline or MULTI can then release a lock before its other writes are stored.
 
 *redis.caches* = a name or a list of names
 	The keyspaces in _redis.databases_ that are caches. Each needs a default time to live of at least 2s; one that has none is

@@ -420,7 +420,7 @@ constexpr Metric kRedisMetrics[] = {
     {"kv_redis_limit_refusals_total", kCounter, "replies",
      "Refusals for a limit that Redis does not have. The gateway's log names the cure.", "limit"},
     {"kv_redis_not_atomic_total", kCounter, "commands",
-     "MULTI and MSET on several keys that were atomic only for each key: too_large.", "reason"},
+     "MULTI and MSET that were split into several transactions: too_large.", "reason"},
     {"kv_redis_gets_total", kCounter, "requests", "Gets sent to the cluster."},
     {"kv_redis_puts_total", kCounter, "requests",
      "Puts sent to the cluster. One may carry many commands on one key."},
