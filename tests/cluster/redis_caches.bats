@@ -110,7 +110,7 @@ load redis_gateway
   kv-cluster kill 5
   redis-benchmark -p "$port" -c 4000 -r 1000000000 get "$unavailable:__rand_int__" >/dev/null 3>&- &
   started+=($!)
-  redis-benchmark -p "$port" -c 200 -P 16 -r 1000000000 get "$unavailable:__rand_int__" >/dev/null 3>&- &
+  redis-benchmark -p "$port" -c 200 -r 1000000000 mget "$unavailable:"{1..16}:__rand_int__ >/dev/null 3>&- &
   started+=($!)
   await 60 eval '[[ $(cli info stats) =~ kv_gets:([0-9]+).*kv_snapshots:200 ]] && ((BASH_REMATCH[1] >= 4000))'
   assert_equal "$(timeout 60 redis-cli -p "$port" incr "$healthy:a")" 2
