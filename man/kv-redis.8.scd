@@ -80,15 +80,16 @@ gateway see them. The commands of a pipeline succeed or fail one by one.
 What exceeds the *LIMITS* of a transaction fails, and changes nothing, with these exceptions:
 
 - MGET, EXISTS, TOUCH, DEL and UNLINK are split into atomic parts.
-- In a database of _redis.caches_, so are an MSET and a MULTI, unless that follows a WATCH or has a command such as RENAME. The
-  gateway then logs _not\_atomic_.
+- In a database of _redis.caches_, so are an MSET and a MULTI, and the gateway logs _not\_atomic_. A MULTI stays whole if it
+  follows a WATCH, or has a command that needs several keys at once, such as RENAME or SUNION.
 
-The parts run in order, and end at the first failure. _redis.always\_atomic_ refuses every such split.
+The parts run in order, and end at the first failure. _redis.always\_atomic_ refuses these splits. *CACHES* has one more
+exception, for scripts that delete many keys.
 
-_redis.atomic\_multi = false_ is faster, but keeps atomicity and order only for each key: a pipeline can then release a lock
-before its earlier writes are stored. Scripts, commands such as RENAME, and a MULTI with one of these or a WATCH stay atomic.
+_redis.atomic\_multi = false_ is faster, but splits those commands in every database, and keeps the order only for each key. A
+pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that stays whole, are still atomic.
 
-A key or value that is too large undoes its script, or its MULTI on several keys. In another MULTI, only that command fails.
+A key or value that is too large undoes its script or MULTI. If a MULTI has only one key or is split, only that command fails.
 A WATCH may miss a write that changes nothing, or a key that one script or MULTI creates and deletes again. AUTH, HELLO, SELECT
 of another database, and the commands on whole databases are not allowed in a MULTI.
 
@@ -110,7 +111,7 @@ none. Any other key gets about fifteen sixteenths of the time when it is created
 locks and version counters in another database.
 
 In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes go first, one by
-one, and its DEL counts each as existing. Its other changes then commit together, and the keys are deleted once more. Other
+one, and *its DEL counts each as existing*. Its other changes then commit together, and the keys are deleted once more. Other
 clients can see these steps, and a failure among them is UNKNOWN; the tags then remain for a retry.
 
 If the gateway dies after the commit, another one finishes the flush within about five seconds, or as soon as a command lists,
@@ -130,7 +131,7 @@ The language is Lua 5.1, with the libraries of Redis 7.0. These differences are 
 - There is no _getfenv_, _setfenv_ or _newproxy_, and _redis.acl\_check\_cmd_ fails. _redis.log_ and _redis.set\_repl_ do nothing.
 - In a table with a key of 32 bytes or more, _pairs_, _cjson_ and _cmsgpack_ may take the keys in another order than in Redis.
   Thousands of such strings that differ in only a few bytes also make a script slow.
-- The settings of _cjson_ and the seed of _math.random_ last for one run.
+- The settings of _cjson_ and the seed of _math.random_ last for one run, and TIME stands still during it.
 
 A script that reaches one of its *LIMITS* is undone. One that raises an error keeps its earlier writes, as in Redis. Each gateway
 caches the newest 16 MiB of scripts for EVALSHA.
@@ -147,7 +148,8 @@ Besides Redis's usual errors, a client can get these:
 
 *UNKNOWN*
 	The write may or may not have been stored, or a split command was stored in part. Read the key before you retry a command such
-	as INCR. Since the write could still take effect, the commands that were pipelined behind it fail.
+	as INCR. Since the write could still take effect, the commands that were pipelined behind it fail. So do those that
+	arrive within a tenth of a second after them, or within a second in a flood. A pipeline that pauses for longer counts as a new one.
 
 *NOPERM*
 	The gateway's client may not do this (*kv-access*(1)), or the keyspace is read-only.
@@ -175,9 +177,10 @@ watched another key. Any other transaction runs.
 
 Without a majority, a command fails after _client.timeout_, which is 5 seconds by default. Even under overload it ends within 1.5
 times that. A write that is in doubt may take one more second, and a large value or a slow link gets the time that it needs. In a
-pipeline, the time may start only after the previous reply. Split commands and scans have it for each part.
+pipeline, the time may start only after the previous reply, and a command that is tried again may take twice the timeout.
+Split commands and scans have it for each part.
 
-Give the Redis library a socket timeout of twice _client.timeout_, so that it learns each outcome. go-redis, redis-py, ioredis and
+Give the Redis library a socket timeout of at least twice _client.timeout_, so that it learns each outcome. go-redis, redis-py, ioredis and
 Lettuce can resend commands by themselves; turn that off where a write must not be repeated.
 
 # LIMITS

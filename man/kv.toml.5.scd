@@ -153,7 +153,7 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.always\_atomic* = true or false; default *false*
-	Whether a command that is too large for a transaction is always refused, and never split. It overrides _redis.atomic\_multi_.
+	Whether an MGET, DEL, MSET or MULTI that is too large for a transaction is refused, and never split. It overrides _redis.atomic\_multi_.
 	See ATOMICITY in *kv-redis*(8).
 
 *redis.atomic\_multi* = true or false; default *true*
@@ -161,8 +161,8 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	faster, but a pipeline or MULTI can then release a lock before its other writes are stored.
 
 *redis.caches* = a name or a list of names
-	The keyspaces in _redis.databases_ that are caches. Each needs a default time to live of at least 2s; one that has none is
-	served as an ordinary database, with a warning. See CACHES in *kv-redis*(8).
+	The keyspaces in _redis.databases_ that are caches. Each needs a default time to live of at least 2s; one that has none gets
+	a warning, and only splits a large MSET or MULTI. See CACHES in *kv-redis*(8).
 
 *redis.script\_time* = a duration such as "5s"; default *2s*
 	The processor time after which one run of a script is stopped, from 10ms to 60s. It also allows 10 million instructions for

@@ -201,7 +201,7 @@ class CoordinatorService final : public LoopHandler {
   Outbox outbox_;
   MapWatch watch_;
   Routing routing_;
-  NodeLinks nodes_{self_.number, transport_, watch_, outbox_, routing_};
+  NodeLinks nodes_{transport_, watch_, outbox_, routing_};
   AdminDesk admin_;
   WakeQueue wakes_;
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.

@@ -1,7 +1,7 @@
 // Decides whether a coordinator may trust its cluster map to check clients' keys.
 //
 // A key may have been revoked while the coordinator was stopped or paused, and its own member's
-// daemons may have missed that, too. So it then asks the other members' kv-nodes for their epochs.
+// daemons may have missed that, too. So it then asks all kv-nodes for their epochs.
 // The map is confirmed once it is as new as their answers, and a majority of the members has
 // answered. A member that reaches no majority cannot find out, and serves after the patience.
 //
@@ -18,11 +18,11 @@ namespace kv {
 
 class MapConfirmation {
  public:
-  /// Starts again, and returns the id for the Hello that each of `others` must be sent. Answers to
+  /// Starts again, and returns the id for the Hello that each of `members` must be sent. Answers to
   /// earlier ones may have waited in a socket, and no longer count.
-  msg::RequestId begin(std::set<MemberNumber> others, Instant deadline) {
-    answers_missing_ = (others.size() + 1) / 2;
-    silent_ = std::move(others);
+  msg::RequestId begin(std::set<MemberNumber> members, Instant deadline) {
+    answers_missing_ = members.size() / 2 + 1;
+    silent_ = std::move(members);
     deadline_ = deadline;
     has_begun_ = true;
     return ++id_;

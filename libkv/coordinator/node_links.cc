@@ -43,12 +43,11 @@ void NodeLinks::on_view(Instant now) {
 void NodeLinks::confirm_map(Instant now) {
   // Without clients' keys there is no right that could have been taken away.
   if (!watch_.map() || watch_.map()->clients.empty()) return;
-  std::set<MemberNumber> others;
+  std::set<MemberNumber> members;
   for (const MemberInfo& member : watch_.map()->members)
-    if (member.number != self_ && !watch_.map()->is_dead(member.number))
-      others.insert(member.number);
-  const msg::RequestId id = confirmation_.begin(others, now + routing_.patience());
-  for (const MemberNumber member : others) say_hello(member, now, id);
+    if (!watch_.map()->is_dead(member.number)) members.insert(member.number);
+  const msg::RequestId id = confirmation_.begin(members, now + routing_.patience());
+  for (const MemberNumber member : members) say_hello(member, now, id);
 }
 
 bool NodeLinks::is_map_confirmed(Instant now) const {

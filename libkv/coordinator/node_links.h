@@ -18,9 +18,8 @@ namespace kv {
 class NodeLinks {
  public:
   /// All must outlive it.
-  NodeLinks(MemberNumber self, Transport& transport, MapWatch& watch, Outbox& outbox,
-            Routing& routing)
-      : self_(self), transport_(transport), watch_(watch), outbox_(outbox), routing_(routing) {}
+  NodeLinks(Transport& transport, MapWatch& watch, Outbox& outbox, Routing& routing)
+      : transport_(transport), watch_(watch), outbox_(outbox), routing_(routing) {}
 
   /// Adds the ids of the requests that cannot be sent to `not_sent`. REQUIRES: there is a map.
   void send(const std::vector<ToNode>& requests, Instant now,
@@ -45,7 +44,6 @@ class NodeLinks {
   bool is_out_of_reach(MemberNumber member);
   void say_hello(MemberNumber member, Instant now, msg::RequestId id = 0);
 
-  const MemberNumber self_;
   Transport& transport_;
   MapWatch& watch_;
   Outbox& outbox_;

@@ -83,7 +83,7 @@ start_real_redis() {
   printf '%s\n' MULTI 'INCR a' 'INCR b' EXEC | cli
   assert_equal "$(cli mget a b | xargs) $(cli del a b)" '6 7 2'
   [[ $(cli info stats) == *kv_snapshots:3*kv_transactions:3* ]]
-  seq 1025 | xargs redis-cli -p "$port" del | grep '^LIMIT at most 1024 keys'
+  seq 1025 | xargs redis-cli -p "$port" del | grep '^LIMIT at most 1024 keys.*always_atomic'
   assert_equal "$(cli dbsize) $(cli flushdb) $(cli dbsize)" '200 OK 0'
 }
 

@@ -4,7 +4,7 @@ require "active_support/cache"
 
 cache = ActiveSupport::Cache.lookup_store(
   :redis_cache_store,
-  url: "redis://127.0.0.1:#{ARGV[0]}/1", namespace: "shop", read_timeout: 60,
+  url: "redis://127.0.0.1:#{ARGV[0]}/1", namespace: "shop", read_timeout: 60, write_timeout: 60,
   error_handler: ->(exception:, **) { raise exception }
 )
 pages = (1..10_000).to_h { |i| ["page:#{i}", "x" * 500] }

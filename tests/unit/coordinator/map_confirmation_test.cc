@@ -20,8 +20,8 @@ class MapConfirmationTest : public ::testing::Test {
 
 TEST_F(MapConfirmationTest, AMajorityMustAnswerTheLatestQuestion) {
   EXPECT_FALSE(is_confirmed(7));
-  const msg::RequestId earlier = confirmation.begin({2, 3, 4, 5}, start + 1s);
-  const msg::RequestId latest = confirmation.begin({2, 3, 4, 5}, start + 1s);
+  const msg::RequestId earlier = confirmation.begin({1, 2, 3, 4, 5}, start + 1s);
+  const msg::RequestId latest = confirmation.begin({1, 2, 3, 4, 5}, start + 1s);
   answer(earlier, 2, 7);
   answer(latest, 1, 7);
   answer(latest, 3, 7);
@@ -32,15 +32,15 @@ TEST_F(MapConfirmationTest, AMajorityMustAnswerTheLatestQuestion) {
 }
 
 TEST_F(MapConfirmationTest, ANewerMapIsNeededEvenAfterTheDeadline) {
-  answer(confirmation.begin({2, 3}, start + 1s), 2, 8);
+  answer(confirmation.begin({1, 2, 3}, start + 1s), 2, 8);
   EXPECT_FALSE(is_confirmed(7, 1h));
-  EXPECT_TRUE(is_confirmed(8));
+  EXPECT_TRUE(is_confirmed(8, 1h));
 }
 
 TEST_F(MapConfirmationTest, AMemberThatIsAloneServes) {
-  confirmation.begin({}, start + 1s);
+  answer(confirmation.begin({1}, start + 1s), 1, 7);
   EXPECT_TRUE(is_confirmed(7));
-  confirmation.begin({2, 3}, start + 1s);
+  answer(confirmation.begin({1, 2, 3}, start + 1s), 1, 7);
   EXPECT_FALSE(is_confirmed(7, 999ms));
   EXPECT_TRUE(is_confirmed(7, 1s));
 }

@@ -69,10 +69,8 @@ Reply reply_too_large_error() {
 }
 
 Reply too_many_keys_error(size_t keys_max) {
-  return limit_error(
-      "at most " + std::to_string(keys_max) +
-      " keys can be used atomically: use fewer at a time; only a database in redis.caches splits "
-      "an MSET, a MULTI, or the deletes of a script");
+  return limit_error("at most " + std::to_string(keys_max) +
+                     " keys can be used atomically: use fewer at a time");
 }
 
 Reply too_many_bytes_error(size_t bytes_max) {

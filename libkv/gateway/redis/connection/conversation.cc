@@ -16,7 +16,6 @@ constexpr size_t kReadAheadBytes = 64u << 10;
 constexpr size_t kArgumentsMax = 1U << 20;
 constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
 constexpr Duration kTurnTimeMax = 2ms;
-constexpr Duration kBacklogPause = 100ms;
 
 /// Drops the front of a buffer once that is worth the copy. An empty buffer keeps little memory.
 void drop_taken(std::string& buffer, size_t& taken) {
@@ -48,18 +47,23 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
 
 }  // namespace
 
-/// A pipeline that did not fit into the input may have been cut between two commands. Its rest then
-/// arrives without a pause.
-bool Conversation::continues_pipeline() {
-  if (!backlog_seen_at_) return false;
+/// The end of a pipeline cannot be seen. So if commands have followed the write, those that arrive
+/// a moment later count as behind it, too, and so does the rest of a steady flood.
+void Conversation::extend_doubt() {
+  constexpr size_t kFloodBytes = 4096;
+  constexpr Duration kMoment = 100ms, kDoubtTimeMax = 1s;
+  if (doubt_ && unparsed() < kFloodBytes) return;
   const Instant now = shared_.link.now();
-  backlog_seen_at_ = now - *backlog_seen_at_ < kBacklogPause ? std::optional(now) : std::nullopt;
-  return backlog_seen_at_.has_value();
+  if (!doubt_) doubt_ = Doubt{now};
+  doubt_->until = std::min(now + kMoment, doubt_->began + kDoubtTimeMax);
 }
 
 void Conversation::receive(BytesView bytes) {
-  if (slots_.empty() && output().empty() && !has_unbegun_input() && !continues_pipeline())
+  if (slots_.empty() && output().empty() && !has_unbegun_input() &&
+      (!doubt_ || shared_.link.now() >= doubt_->until)) {
+    doubt_.reset();
     dispatcher_->note_replies_delivered();
+  }
   input_.append(bytes);
 }
 
@@ -188,8 +192,7 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 
 void Conversation::on_reply(uint64_t number, Reply reply) {
   count_errors(reply, &shared_.counters);
-  if (dispatcher_->is_in_doubt() && unparsed() >= kReadAheadBytes)
-    backlog_seen_at_ = shared_.link.now();
+  if (dispatcher_->is_in_doubt()) extend_doubt();
   if (reply.is_error()) {
     // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
     // succeeded.

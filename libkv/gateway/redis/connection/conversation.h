@@ -64,7 +64,12 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
     std::string reply = {};
   };
 
-  bool continues_pipeline();
+  /// The time in which commands fail because they may be behind a write with an unknown outcome.
+  struct Doubt {
+    Instant began{}, until{};
+  };
+
+  void extend_doubt();
   bool parse_next();
   bool has_waited_too_long();
   void leave_line();
@@ -91,7 +96,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   std::optional<Instant> waits_since_;  // For memory. It also counts for the commands behind next_.
   std::optional<Instant> in_line_since_;  // Since next_ has had its place in the line for memory.
   size_t expected_reply_bytes_ = 256u << 10;  // It follows the latest replies, and falls slowly.
-  std::optional<Instant> backlog_seen_at_;    // Only while the dispatcher is in doubt.
+  std::optional<Doubt> doubt_;
   bool input_has_ended_ = false;
   bool has_stopped_ = false;
   std::string protocol_error_;

@@ -249,7 +249,8 @@ Reply Dispatcher::enqueue(Arguments arguments) {
   const size_t bytes = transaction_->bytes + sizeof(Arguments) + bytes_of(arguments);
   if (bytes > shared_.settings.request_bytes_max()) {
     transaction_->is_broken = true;
-    return limit_error("the transaction is too large: split it");
+    return limit_error("the transaction is too large: a MULTI has at most " +
+                       std::to_string(shared_.settings.request_bytes_max()) + " bytes; split it");
   }
   transaction_->bytes = bytes;
   transaction_->arguments += arguments.size();
@@ -306,7 +307,11 @@ void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
       reads->versions[key] = outcome.version;
       if (reads->versions.size() == reads->count) self->finish_watch(*reads);
     };
-    shared_.queues.add(keyspace(), key, {.connection = id_, .done = done}, waited_);
+    shared_.queues.add(keyspace(), key,
+                       {.connection = id_,
+                        .done = done,
+                        .has_waited_for_memory = 2 * waited_ > shared_.settings.timeout},
+                       waited_);
   }
 }
 
@@ -363,8 +368,9 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
                                   " is protected or read-only: see kv-keyspace(1)"));
   }
   const auto on_reply = [sequence = sequence_, respond](Reply reply) {
-    if (is_unknown(reply)) sequence->begin_doubt();
+    const bool is_in_doubt = is_unknown(reply);
     respond(std::move(reply));
+    if (is_in_doubt) sequence->begin_doubt();
   };
   const Walk walk{shared_, keyspaces.back(), weak_from_this(), on_reply};
   keyspaces.pop_back();

@@ -21,7 +21,7 @@ class BulkFeeder {
   struct Bulk {
     size_t count = 0;
     /// Returns the operation with this index, after its key.
-    std::function<KeyOperations::value_type(size_t index)> make;
+    std::function<std::pair<std::string, KeyOperation>(size_t index)> make;
     /// `waited` is the part of the timeout that has already passed.
     std::function<void(const std::string& key, KeyOperation, Duration waited)> start;
     /// It is called from feed(), with the first failure.

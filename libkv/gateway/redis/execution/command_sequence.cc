@@ -21,6 +21,11 @@ bool lists_tags(const KeyStep& step) {
   return examines_tags(*step.command);
 }
 
+/// Returns the time to start that a command gets at least, however long it has waited.
+Duration time_min(Duration timeout) {
+  return timeout / 8;
+}
+
 void sort_and_unique(std::vector<BytesView>* keys) {
   std::ranges::sort(*keys);
   keys->erase(std::unique(keys->begin(), keys->end()), keys->end());
@@ -48,7 +53,7 @@ void CommandSequence::Unit::add_keys(std::vector<BytesView>* keys) const {
 
 void CommandSequence::add(KeyJob job, Respond respond) {
   const auto running = std::make_shared<RunningJob>(std::move(job), shared_, std::move(respond));
-  const Unit whole{running, running->all()};
+  const Unit whole{running, running->all(), shared_.link.now()};
   if (whole.steps().empty() && running->watched().empty()) {
     running->finish({}, {});
     return;
@@ -58,7 +63,8 @@ void CommandSequence::add(KeyJob job, Respond respond) {
       (KV_PLANTED(redis_reorder_pipelines) && whole.range.size() == 1) ||
       (KV_PLANTED(redis_tear_reads) && !running->is_transaction() && !whole.may_write());
   if (is_unordered && running->is_separable()) {
-    for (const StepRange range : running->split(true)) waiting_.push_back({running, range, true});
+    for (const StepRange range : running->split(true))
+      waiting_.push_back({running, range, whole.added, true});
   } else {
     waiting_.push_back(whole);
   }
@@ -73,26 +79,39 @@ void CommandSequence::advance_later() {
 
 void CommandSequence::advance() {
   is_due_ = false;
-  if (!unavailable_run_.empty()) return find_unavailable_keys(std::exchange(unavailable_run_, {}));
   while (!waiting_.empty()) {
     const Unit& first = waiting_.front();
-    // A split command ends with its first failure, so that an outage costs it only one timeout.
-    if (is_in_doubt_ || first.job->has_failed()) {
-      fail(first, is_in_doubt_ ? behind_unknown_error() : first.job->error_for_the_rest());
-      run_singly_ -= std::min<size_t>(run_singly_, 1);
-      waiting_.pop_front();
-      continue;
-    }
     const bool may_overlap =
         is_unordered_ && first.is_unordered && in_flight_ < thresholds.redis_bulk_keys_at_once;
     if (in_flight_ > 0 && !may_overlap) return;
-    is_unordered_ = first.is_unordered;
-    const auto end = waiting_.begin() + static_cast<ptrdiff_t>(run_length());
-    Run run(std::move_iterator(waiting_.begin()), std::move_iterator(end));
-    waiting_.erase(waiting_.begin(), end);
-    run_singly_ -= std::min<size_t>(run_singly_, 1);
-    start(std::move(run));
+    if (is_in_doubt_) {
+      fail(take_first(1)[0], behind_unknown_error());
+    } else if (first.job->has_failed()) {
+      const Reply error = first.job->error_for_the_rest();
+      fail(take_first(1)[0], error);
+    } else if (time_in_vain(first) >= shared_.settings.timeout * 3 / 2) {
+      fail(take_first(1)[0], waited_too_long_error(false));
+    } else if (std::exchange(checks_keys_, false) && waiting_.size() > 1) {
+      find_unavailable_keys();
+    } else {
+      is_unordered_ = first.is_unordered;
+      start(take_first(run_length()));
+    }
   }
+  checks_keys_ = false;
+}
+
+/// Returns how long the unit has waited while no command got through.
+Duration CommandSequence::time_in_vain(const Unit& unit) const {
+  return shared_.link.now() - std::max(unit.added, served_at_);
+}
+
+CommandSequence::Run CommandSequence::take_first(size_t count) {
+  const auto end = waiting_.begin() + static_cast<ptrdiff_t>(count);
+  Run run(std::move_iterator(waiting_.begin()), std::move_iterator(end));
+  waiting_.erase(waiting_.begin(), end);
+  run_singly_ -= std::min<size_t>(run_singly_, 1);
+  return run;
 }
 
 // Choosing a run.
@@ -102,7 +121,7 @@ bool CommandSequence::may_share_run(const Unit& first, const Unit& next) const {
   for (const Unit* unit : {&first, &next})
     if (unit->is_unordered || !unit->job->watched().empty()) return false;
   if (shared_.queues.facts_of(first.job->keyspace()).cache_ttl == Duration()) return true;
-  // A command that lists a tag first finishes its flushes, which later commands must see.
+  // A command that lists a tag first finishes its flushes, which later reads of values must see.
   return std::ranges::none_of(first.steps(), is_script) &&
          std::ranges::none_of(next.steps(), is_script) &&
          std::ranges::any_of(first.steps(), lists_tags) ==
@@ -146,7 +165,8 @@ size_t CommandSequence::run_length() const {
   // A transaction saves round trips, but costs the cluster more for each key. So the more other
   // connections keep the cluster busy, the longer a run must be.
   const size_t round_trips_min =
-      writes ? std::max(thresholds.redis_writing_run_min, shared_.writes_in_flight)
+      writes ? std::max(thresholds.redis_writing_run_min,
+                        std::min(shared_.writes_in_flight, thresholds.redis_long_run))
              : thresholds.redis_reading_run_min;
   const bool pays = needs_transaction || round_trips >= round_trips_min;
   return pays || on_first_keys == 0 ? length : on_first_keys;
@@ -166,7 +186,8 @@ void CommandSequence::start(Run run) {
   for (const Unit& unit : run) unit.add_keys(&named);
   sort_and_unique(&named);
   std::vector<std::string> keys(named.begin(), named.end());
-  if (operation.may_delete_in_parts && keys.size() > thresholds.redis_bulk_arguments) keys.clear();
+  if (operation.may_delete_in_parts && keys.size() > thresholds.redis_transaction_keys)
+    keys.clear();
   if (keys.size() > thresholds.redis_transaction_keys)
     return on_failure(std::move(run), too_many_keys_error(thresholds.redis_transaction_keys));
   operation.steps.reserve(run.size());
@@ -180,9 +201,12 @@ void CommandSequence::start(Run run) {
       }
     }
   }
+  const Duration timeout = shared_.settings.timeout;
+  const Duration for_memory = job.is_split() ? Duration() : job.waited();
+  operation.has_waited_for_memory = 2 * for_memory > timeout;
   // A run leaves half of the time for redoing it.
-  const Duration waited = std::max(job.is_split() ? Duration() : job.waited(),
-                                   operation.is_run ? shared_.settings.timeout / 2 : Duration());
+  const Duration waited = std::max({for_memory, operation.is_run ? timeout / 2 : Duration(),
+                                    std::min(time_in_vain(first), timeout - time_min(timeout))});
   const size_t writes = operation.may_write() ? 1 : 0;
   shared_.writes_in_flight += writes;
   operation.done = [self = shared_from_this(), run = std::move(run),
@@ -200,10 +224,12 @@ void CommandSequence::start(Run run) {
 
 void CommandSequence::end_operation() {
   --in_flight_;
-  if (!waiting_.empty() || !unavailable_run_.empty()) advance_later();
+  if (!waiting_.empty()) return advance_later();
+  checks_keys_ = false;
 }
 
 void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
+  if (!outcome.failure || !is_unavailable(*outcome.failure)) served_at_ = shared_.link.now();
   if (outcome.failure) {
     on_failure(std::move(run), *outcome.failure);
     return end_operation();
@@ -245,20 +271,21 @@ void CommandSequence::on_failure(Run run, const Reply& error) {
     return;
   }
   const Unit first = run.front();
+  checks_keys_ = is_unavailable(error) && !first.is_unordered;
   if (run.size() > 1) {
-    if (is_unavailable(error)) {
-      unavailable_run_ = std::move(run);
-      return;
+    // A command that uses up its time must not do so in one run after another.
+    if (is_unavailable(error) || limit_of(error) == Limit::script_time) {
+      run_singly_ = run.size();
+    } else {
+      run_length_max_ = run.size() / 2;
     }
-    // A script that uses up its time must not do so in one run after another.
-    if (limit_of(error) == Limit::script_time) run_singly_ = run.size();
-    run_length_max_ = run.size() / 2;
     return put_back(std::move(run));
   }
   if (!first.job->splits_after(error)) return fail(first, error);
   if (first.job->is_all_or_nothing()) ++shared_.counters.not_atomic_too_large;
   Run parts;
-  for (const StepRange range : first.job->split(false)) parts.push_back({first.job, range});
+  for (const StepRange range : first.job->split(false))
+    parts.push_back({first.job, range, first.added});
   put_back(std::move(parts));
 }
 
@@ -270,19 +297,24 @@ void CommandSequence::fail(const Unit& unit, const Reply& error) {
   if (unit.job->fail(unit.range, error) || is_unknown(error)) begin_doubt();
 }
 
-/// Fails the units whose keys cannot be read, and puts the others back.
-void CommandSequence::find_unavailable_keys(Run run) {
+/// Fails those of the first units whose keys cannot be read.
+void CommandSequence::find_unavailable_keys() {
   struct Search {
     Run run;
     size_t reads_left = 0;
     std::map<std::string, Reply, std::less<>> failures = {};
   };
+  const std::string keyspace = waiting_.front().job->keyspace();
   std::vector<BytesView> named;
-  for (const Unit& unit : run) unit.add_keys(&named);
+  size_t count = 0;
+  while (count < waiting_.size() && named.size() < kRunLengthMax &&
+         waiting_[count].job->keyspace() == keyspace)
+    waiting_[count++].add_keys(&named);
   const std::set<std::string> keys(named.begin(), named.end());
-  const std::string keyspace = run.front().job->keyspace();
+  const size_t singly = run_singly_;
+  Run run = take_first(count);
   const auto search = std::make_shared<Search>(Search{std::move(run), keys.size() + 1});
-  const auto on_read = [self = shared_from_this(), search] {
+  const auto on_read = [self = shared_from_this(), search, singly] {
     if (--search->reads_left > 0) return;
     Run others;
     for (Unit& unit : search->run) {
@@ -296,18 +328,20 @@ void CommandSequence::find_unavailable_keys(Run run) {
         self->fail(unit, search->failures.find(*failed)->second);
       }
     }
-    if (search->failures.empty()) self->run_singly_ = others.size();
+    self->run_singly_ = search->failures.empty() ? singly : 0;
     self->put_back(std::move(others));
     self->end_operation();
   };
   ++in_flight_;
+  is_unordered_ = false;
+  const Duration timeout = shared_.settings.timeout;
   for (const std::string& key : keys) {
     const auto done = [search, key, on_read](const KeyOutcome& outcome) {
       if (outcome.failure) search->failures.emplace(key, *outcome.failure);
       on_read();
     };
     shared_.queues.add(keyspace, key, {.connection = connection_, .done = done},
-                       shared_.settings.timeout / 2);
+                       timeout - time_min(timeout));
   }
   on_read();
 }

@@ -5,9 +5,11 @@
 // key goes to that key's queue, and a run on several is a transaction or a snapshot.
 //
 // Commands still fail one by one. A run that has certainly changed nothing is redone in shorter
-// ones, and only a run of one command reports its error. If the cluster has failed it, its keys are
-// first read side by side, so that the commands on unavailable keys share one timeout. A write with
-// an unknown outcome could land behind a later one, so all commands behind it fail.
+// ones, and only a run of one command reports its error. After a failure of the cluster, the keys
+// of the waiting commands are read side by side, so that those on unavailable keys fail together.
+// Until a command gets through, the others get less time, and finally none: their client has given
+// up by then, and they must not land on top of its later writes. A write with an unknown outcome
+// could land behind a later one, so all commands behind it fail.
 //
 // A command that is too large for a transaction, and may be split, continues as a pipeline of its
 // steps.
@@ -44,6 +46,7 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
   struct Unit {
     std::shared_ptr<RunningJob> job;
     StepRange range;
+    Instant added{};
     bool is_unordered = false;  ///< It has one key, and need not wait for other such units.
 
     std::span<KeyStep> steps() const { return job->steps(range); }
@@ -58,12 +61,14 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
   void advance();
   bool may_share_run(const Unit& first, const Unit& next) const;
   size_t run_length() const;
+  Duration time_in_vain(const Unit& unit) const;
+  Run take_first(size_t count);
   void start(Run run);
   void on_outcome(Run run, KeyOutcome outcome);
   void finish(const Run& run, KeyOutcome outcome);
   void on_failure(Run run, const Reply& error);
   void fail(const Unit& unit, const Reply& error);
-  void find_unavailable_keys(Run run);
+  void find_unavailable_keys();
   void put_back(Run run);
   void end_operation();
 
@@ -75,7 +80,8 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
   bool is_due_ = false;                    // SharedState::advance() will call advance().
   size_t run_length_max_ = kRunLengthMax;  // It halves when a run fails, and then grows slowly.
   size_t run_singly_ = 0;                  // So many of the next units each run alone.
-  Run unavailable_run_;                    // Its keys are to be read next.
+  bool checks_keys_ = false;               // The cluster has failed the last operation.
+  Instant served_at_{};                    // When it last gave an operation a definite result.
   bool is_in_doubt_ = false;
 };
 

@@ -145,12 +145,20 @@ bool RunningJob::finish(StepRange range, std::span<Reply> replies) {
   return end(range);
 }
 
+const char* RunningJob::why_not_split(Limit limit) const {
+  if (!is_transaction_ && steps_[0].script && limit == Limit::transaction_keys)
+    return "; only in a database of redis.caches that has a ttl may a script delete more keys, if "
+           "it does not read them";
+  if (steps_.size() < 2 || !is_separable()) return "";
+  return settings_.is_always_atomic ? "; redis.always_atomic forbids splitting it"
+                                    : "; only a database in redis.caches splits an MSET or a MULTI";
+}
+
 bool RunningJob::fail(StepRange range, const Reply& error) {
   if (!is_split_) {
-    Reply reply = error;
-    if (limit_of(error) == Limit::transaction_bytes && is_all_or_nothing() && is_separable())
-      reply.text += "; only a database in redis.caches splits an MSET or a MULTI";
-    respond_(std::move(reply));
+    const std::optional<Limit> limit = limit_of(error);
+    const bool is_too_large = limit == Limit::transaction_keys || limit == Limit::transaction_bytes;
+    respond_(is_too_large ? Reply::error(error.text + why_not_split(*limit)) : error);
     return false;
   }
   if (!has_failed()) first_failure_ = error;

@@ -88,6 +88,7 @@ class RunningJob {
 
   /// The usual command has one step, whose reply needs no bookkeeping.
   bool is_lone_step() const { return !is_transaction_ && parts_.empty(); }
+  const char* why_not_split(Limit limit) const;
   void count_reply(Reply* reply);
   bool end(StepRange range);
 

@@ -44,10 +44,6 @@ struct KeyOutcome {
 
 using KeyVersions = std::map<std::string, Version>;
 
-struct KeyOperation;
-/// Operations on single keys, each after its key.
-using KeyOperations = std::vector<std::pair<std::string, KeyOperation>>;
-
 struct KeyOperation {
   uint64_t connection = 0;
   std::vector<KeyStep> steps = {};

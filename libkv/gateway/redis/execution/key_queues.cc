@@ -98,7 +98,6 @@ bool KeyQueues::is_being_written(const std::string& keyspace, BytesView key) con
 
 void KeyQueues::add(const std::string& keyspace, const std::string& key, KeyOperation operation,
                     Duration waited) {
-  operation.has_waited_for_memory = 2 * waited > limit_.timeout;
   line_up(queue_of(keyspace, key), {std::move(operation), link_.now() + limit_.timeout - waited});
 }
 
@@ -111,7 +110,6 @@ void KeyQueues::add_bulk(const std::string& keyspace, BulkFeeder::Bulk bulk) {
 
 void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<std::string>& keys,
                                 KeyOperation operation, Duration waited) {
-  operation.has_waited_for_memory = 2 * waited > limit_.timeout;
   add_transaction(keyspace, keys, std::move(operation), link_.now() + limit_.timeout - waited);
 }
 

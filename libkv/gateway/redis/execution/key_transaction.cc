@@ -114,7 +114,8 @@ bool KeyTransaction::reads_less() {
 }
 
 void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
-  if (snapshot.answer == Answer::invalid && reads_less()) return end_round();
+  if (snapshot.answer == Answer::invalid)
+    return reads_less() ? end_round() : refuse(cluster_error(snapshot.answer, snapshot.detail));
   if (snapshot.answer != Answer::ok) {
     const Answer answer =
         snapshot.answer == Answer::unknown ? Answer::unavailable : snapshot.answer;

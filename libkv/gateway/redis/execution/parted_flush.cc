@@ -21,7 +21,7 @@ constexpr Duration kMarkedPatience = 3s;
 /// A list without a mark belongs to a flush that has failed, or is about to commit.
 constexpr Duration kUnmarkedPatience = 1h;
 
-KeyOperations::value_type operation_for(Arguments arguments) {
+std::pair<std::string, KeyOperation> operation_for(Arguments arguments) {
   std::string key = arguments[1];
   const KeyCommand* command = find_key_command(arguments[0]);
   return {std::move(key), KeyOperation{.steps = {{command, std::move(arguments)}}}};

@@ -544,7 +544,8 @@ void run_within_bounds() {
 Reply reply_to(ScriptRun& run) {
   if (run.exceeded != Bound::none)
     return limit_error("the script was stopped at its limit of " +
-                       bound_text(run.exceeded, run.call->bounds) + ", and has changed nothing");
+                       bound_text(run.exceeded, run.call->bounds) +
+                       ", and has changed nothing: see LIMITS in kv-redis(8)");
   if (limit_of(run.result)) {
     // A script may have caught a refusal, and raised its text again.
     if (run.result.text.starts_with("ERR ")) return limit_error(run.result.text.substr(4));

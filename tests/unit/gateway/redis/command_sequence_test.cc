@@ -1,5 +1,6 @@
 #include "libkv/gateway/redis/execution/command_sequence.h"
 
+#include "libkv/wire/request_cost.h"
 #include "tests/unit/gateway/redis/transactional_cluster.h"
 
 namespace kv::redis {
@@ -84,16 +85,71 @@ TEST_F(CommandSequenceTest, TheCommandsBehindAnUnknownWriteFailUntilTheClientKno
   EXPECT_TRUE(replies.ends_with("-UNAVAILABLE -UNAVAILABLE -TRYAGAIN")) << replies;
   EXPECT_EQ(replies.find("+OK"), std::string::npos);
   EXPECT_EQ(cluster_.values.size(), stored);
+  EXPECT_EQ(run("set late 1"), "-TRYAGAIN");
+  cluster_.time += 100ms;
   EXPECT_EQ(run("get a"), "1");
 }
 
-TEST_F(CommandSequenceTest, TheUnreadRestOfALongPipelineIsAlsoBehindAnUnknownWrite) {
-  send(repeated(10'000, "set k", " v\n"));
+TEST_F(CommandSequenceTest, AClientThatDoesNotPipelineMayReadItsUnknownWriteAtOnce) {
+  send("set a 1");
   step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+  EXPECT_EQ(finish(), "-UNKNOWN");
+  EXPECT_EQ(run("get a"), "1");
+}
+
+TEST_F(CommandSequenceTest, AFloodBehindAnUnknownWriteFailsButNotForEver) {
+  const std::string flood = repeated(500, "set k", " v\n");
+  send(flood);
+  step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
+  const Instant began = cluster_.time;
   finish();
-  EXPECT_EQ(run("set rest v"), "-TRYAGAIN");
-  cluster_.time += 1s;
-  EXPECT_EQ(run("set next v"), "+OK");
+  while (run(flood).starts_with("-UNAVAILABLE") && cluster_.time < began + 1min)
+    cluster_.time += 50ms;
+  EXPECT_GT(cluster_.time, began + 900ms);
+  EXPECT_LT(cluster_.time, began + 2s);
+}
+
+TEST_F(CommandSequenceTest, InAnOutageAPipelineEndsWithinTwoTimeouts) {
+  shared_.writes_in_flight = 100;
+  for (const bool reads_work : {false, true}) {
+    const Instant began = cluster_.time;
+    send(repeated(16, "set k", " v\n"));
+    while (!cluster_.sent.empty()) {
+      Duration time{};
+      for (const auto& [request, done] : cluster_.sent)
+        if (!reads_work || !std::holds_alternative<msg::ClientGet>(request))
+          time = std::visit([](const auto& each) { return each.time_left; }, request);
+      cluster_.time += time;
+      for (const auto& [request, done] : std::exchange(cluster_.sent, {}))
+        done(time > Duration() ? refusal_to(request, Answer::unavailable, "")
+                               : cluster_.carry_out(request));
+      advance();
+    }
+    EXPECT_LT(cluster_.time - began, 2 * settings_.timeout) << reads_work;
+    EXPECT_EQ(finish().find('+'), std::string::npos);
+  }
+}
+
+TEST_F(CommandSequenceTest, ACommandOnAnUnavailableKeyLeavesTimeForThoseBehindIt) {
+  cluster_.unavailable = {"x"};
+  send("incr x\nincr a");
+  cluster_.time += settings_.timeout;
+  EXPECT_EQ(finish(), "-UNAVAILABLE :1");
+}
+
+TEST_F(CommandSequenceTest, ARunThatReadsTooMuchFailsNoCommandThatHasJoinedIt) {
+  settings_.is_always_atomic = true;
+  for (int i = 1; i <= 5; ++i) cluster_.store("k" + std::to_string(i), std::string(1'000'000, 'x'));
+  const auto other = std::make_shared<Conversation>(shared_, 2, [] {});
+  client_->receive(repeated(5, "strlen k", "\n"));
+  client_->advance();
+  other->receive("exists" + repeated(5, " k") + "\n");
+  other->advance();
+  advance();
+  EXPECT_EQ(cluster_.sent.size(), 1U);
+  while (!cluster_.sent.empty()) step();
+  EXPECT_EQ(other->output(), ":5\r\n");
+  EXPECT_EQ(finish(), ":1000000 :1000000 :1000000 :1000000 :1000000");
 }
 
 TEST_F(CommandSequenceTest, EachCommandOfARunHasTheLimitsForItself) {

@@ -141,6 +141,7 @@ TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {
   step();
   step([](ClientReply& reply) { std::get<msg::PutDone>(reply).answer = Answer::unknown; });
   EXPECT_EQ(finish(), "-UNKNOWN -TRYAGAIN");
+  cluster_.time += 1s;
   EXPECT_EQ(run("llen b"), ":1");
 }
 
