@@ -231,7 +231,7 @@ not count scripts, cached collections or the program, so allow a container 1.5 t
 ; include daemon-readiness
 
 It also starts without the cluster or a keyspace, and then logs _database\_not\_served_. PING does not ask the cluster; use GET
-for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most _client.timeout_ plus one second.
+for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most twice _client.timeout_, plus one second.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected.
 INFO shows counters, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists

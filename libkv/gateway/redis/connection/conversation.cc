@@ -45,6 +45,15 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
   }
 }
 
+/// go-redis resends a whole pipeline after TRYAGAIN, also the later commands that succeeded.
+void forbid_resending(Reply* reply) {
+  const auto rename = [](Reply& error) {
+    if (is_unavailable(error)) error.text.replace(0, error.text.find(' '), "UNAVAILABLE");
+  };
+  rename(*reply);
+  for (Reply& item : reply->items) rename(item);
+}
+
 }  // namespace
 
 /// The end of a pipeline cannot be seen. So if commands have followed the write, those that arrive
@@ -193,13 +202,7 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 void Conversation::on_reply(uint64_t number, Reply reply) {
   count_errors(reply, &shared_.counters);
   if (dispatcher_->is_in_doubt()) extend_doubt();
-  if (reply.is_error()) {
-    // go-redis resends a whole pipeline whose first reply is TRYAGAIN, also the commands that
-    // succeeded.
-    const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();
-    if (has_followers && is_unavailable(reply))
-      reply.text.replace(0, reply.text.find(' '), "UNAVAILABLE");
-  }
+  if (number + 1 < first_slot_ + slots_.size() || has_unbegun_input()) forbid_resending(&reply);
   window_ = std::clamp<size_t>(thresholds.redis_pipeline_bytes / reply.bytes(), 1,
                                std::min(window_ + 1, kWindowMax));
   expected_reply_bytes_ = std::max(reply.bytes(), expected_reply_bytes_ / 2);

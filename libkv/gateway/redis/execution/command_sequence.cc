@@ -329,6 +329,8 @@ void CommandSequence::find_unavailable_keys() {
       }
     }
     self->run_singly_ = search->failures.empty() ? singly : 0;
+    // Commands that have arrived meanwhile could make the next run fail, too.
+    if (!others.empty()) self->run_length_max_ = std::min(self->run_length_max_, others.size());
     self->put_back(std::move(others));
     self->end_operation();
   };

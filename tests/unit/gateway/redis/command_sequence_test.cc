@@ -135,6 +135,18 @@ TEST_F(CommandSequenceTest, ACommandOnAnUnavailableKeyLeavesTimeForThoseBehindIt
   send("incr x\nincr a");
   cluster_.time += settings_.timeout;
   EXPECT_EQ(finish(), "-UNAVAILABLE :1");
+  EXPECT_EQ(run("multi\nincr x\nexec\nincr a"), "+OK +QUEUED *1 -UNAVAILABLE :2");
+}
+
+TEST_F(CommandSequenceTest, InALongPipelineNoCommandRunsOutOfTimeBehindUnavailableKeys) {
+  cluster_.unavailable = {"x"};
+  send(repeated(40, "incr k", "\nincr x\n"));
+  while (client_->has_commands_in_flight())
+    step([this](ClientReply& reply) {
+      const auto* done = std::get_if<msg::PutDone>(&reply);
+      if (done != nullptr && done->answer != Answer::ok) cluster_.time += settings_.timeout;
+    });
+  EXPECT_EQ(cluster_.values.size(), 40U);
 }
 
 TEST_F(CommandSequenceTest, ARunThatReadsTooMuchFailsNoCommandThatHasJoinedIt) {
