@@ -9,7 +9,7 @@ namespace kv {
 
 namespace {
 
-constexpr size_t kOrdersMax = 100'000;
+constexpr size_t kOrdersMax = 2'000'000;
 
 using Places = std::vector<size_t>;  // Of operations; sorted.
 

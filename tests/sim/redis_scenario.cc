@@ -153,6 +153,11 @@ void RedisScenario::Impl::start_gateway(size_t index) {
   if (index == 0 || random_.chance(0.3))
     for (auto* shares : {&options.delayed_requests, &options.delayed_replies})
       for (double& share : *shares) share = std::array{0.0, 0.05, 0.8}.at(random_.below(3));
+  // A write that is slow after its read meets the other gateways' writes.
+  if (index == 0 && random_.chance(0.7)) {
+    options.delayed_requests.at(ClientMessage(msg::ClientPut()).index()) = 0.8;
+    options.delayed_requests.at(ClientMessage(msg::ClientTxn()).index()) = 0.8;
+  }
   options.delay_max = random_.chance(0.3) ? 10ms : 40ms;
   if (random_.chance(0.2)) options.lacks_time_until = now() + below(300ms);
   options.on_flush_commit = [this, index] {

@@ -46,28 +46,32 @@ RedisWorkload::Group& RedisWorkload::new_group() {
   group.writes = 0.2 + 0.6 * random_.unit();
   group.busiest = random_.unit();
   // Other kinds of commands break up many races, so most groups have only one or two kinds.
-  if (const double mix = random_.unit(); mix < 0.3) {
+  if (const double mix = random_.unit(); mix < 0.25) {
     for (double* share : {&group.scripts, &group.multis, &group.watches, &group.ttls, &group.pairs})
       *share = std::array{0.0, 0.1, 0.5}.at(random_.below(3));
-  } else if (mix < 0.42) {
+  } else if (mix < 0.35) {
     group.scripts = 0.8;
     group.ttls = 0.5;
-  } else if (mix < 0.52) {
+  } else if (mix < 0.43) {
     group.pairs = 1;
-  } else if (mix < 0.64) {
-    group.triples = 0.4;
-    group.writes = 0.8;
-    group.busiest = 0;
-  } else if (mix < 0.76) {
+  } else if (mix < 0.6) {
+    // A missing check of one key shows only if no other key causes a conflict.
+    group.triples = 0.5;
+    group.busiest_key = std::min<size_t>(random_.below(4), 2);
+    group.writes = 0.9;
+    group.busiest = 0.98;
+  } else if (mix < 0.72) {
     group.keys.types.fill(static_cast<RedisType>(1 + random_.below(4)));
     group.empties = true;
     group.writes = 0.8;
     group.busiest = 0.95;
-  } else if (mix < 0.86) {
+  } else if (mix < 0.79) {
     group.keys.types.fill(RedisType::string);
     group.each_keys = 0.8;
-  } else if (mix < 0.96) {
+  } else if (mix < 0.97) {
     group.pipelining = 0.7;
+    group.pairs = 0.3;
+    group.writes = 0.7;
     group.busiest = 0;
   }
   return group;
@@ -86,8 +90,9 @@ size_t RedisWorkload::Request::operations() const {
 /// `among` has a bit for each key that may be drawn. Keys 0 and 1 are the busiest.
 size_t RedisWorkload::draw_key(const Group& group, unsigned among) {
   while (true) {
-    const size_t key =
-        random_.chance(group.busiest) ? 0 : random_.below(random_.chance(0.7) ? 2 : kSerialKeysMax);
+    const size_t key = random_.chance(group.busiest)
+                           ? group.busiest_key
+                           : random_.below(random_.chance(0.7) ? 2 : kSerialKeysMax);
     if ((among >> key & 1U) != 0) return key;
   }
 }
@@ -187,13 +192,14 @@ void RedisWorkload::add_multi(Batch* batch, unsigned among, std::vector<RedisSte
 /// transaction.
 void RedisWorkload::add_on_first_keys(Batch* batch, size_t count) {
   Group& group = *batch->group;
-  const bool may_write = count > 2 || random_.chance(0.3);
+  const bool may_write = random_.chance(count > 2 ? 0.1 : 0.3);
   Request request{.form = Request::Form::multi,
                   .is_atomic = settings_.keeps_order(),
                   .may_be_split = splits_writes(settings_)};
   batch->commands.push_back({"multi"});
   for (size_t key = 0; key < count; ++key) {
-    const RedisStep step = draw_step(group, 1U << key, may_write);
+    const RedisStep step =
+        draw_step(group, 1U << key, may_write || (count > 2 && key == group.busiest_key));
     request.parts.push_back({{step}});
     batch->commands.push_back(group.keys.command(step));
   }

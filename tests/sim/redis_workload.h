@@ -45,7 +45,8 @@ class RedisWorkload {
     // Each group has a mix of its own, because some races need much of one thing.
     double writes = 0, scripts = 0, multis = 0, watches = 0, ttls = 0, pairs = 0, busiest = 0;
     double each_keys = 0.05, pipelining = 0.25;
-    double triples = 0;    ///< The share of MULTIs on three keys.
+    double triples = 0;  ///< The share of MULTIs on three keys.
+    size_t busiest_key = 0;
     bool empties = false;  ///< Its keys often lose their last element.
   };
   /// A command, a script, or MULTI with its commands and EXEC.
