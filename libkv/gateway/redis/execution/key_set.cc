@@ -156,6 +156,7 @@ Reply KeySet::run_on_states(const KeyCommand& command, const Arguments& argument
 }
 
 Reply KeySet::list(const Arguments& arguments) {
+  has_listed_ = true;
   if (!options_.may_guess) {
     ++refusals_;
     return limit_error("Script attempted to list keys");

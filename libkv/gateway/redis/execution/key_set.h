@@ -76,6 +76,8 @@ class KeySet {
   /// Returns an error once the run has needed more keys, or has written more bytes, than a
   /// transaction may have. Nothing may then be stored.
   std::optional<Reply> exceeded_limit() const;
+  /// True if a script has listed keys. A listing may be older than the snapshot.
+  bool has_listed() const { return has_listed_; }
   /// True if a missing key was created and deleted again, which makes no new version.
   bool hides_creation() const;
   /// Counts the commands that have failed because one of their keys could not be used.
@@ -127,6 +129,7 @@ class KeySet {
   std::vector<KeyState*> command_states_;
   std::vector<std::map<Entry*, Saved>> undo_;
   uint64_t refusals_ = 0;
+  bool has_listed_ = false;
   bool has_guessed_ = false, has_overflowed_ = false, has_written_too_much_ = false;
 };
 

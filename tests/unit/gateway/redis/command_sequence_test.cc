@@ -41,6 +41,17 @@ TEST_F(CommandSequenceTest, AReadNeverSeesAnOlderStateThanAnEarlierRead) {
   }
 }
 
+TEST_F(CommandSequenceTest, AScriptListsTheKeysThatAnEarlierCommandHasSeen) {
+  for (int delay = 0; delay < 8; ++delay) {
+    cluster_.values.clear();
+    send("incr n\neval \"return #redis.call('keys', 'a')\" 0");
+    for (int i = 0; i < delay; ++i) step();
+    cluster_.store("a", "1");
+    cluster_.store("n", "5");
+    EXPECT_NE(finish(), ":6 :0") << delay;
+  }
+}
+
 TEST_F(CommandSequenceTest, ALongPipelineTakesOneRequestAndCommandsOnOneKeyShareAPut) {
   run(repeated(16, "set k", " v\n"));
   run(repeated(16, "get k", "\n"));
