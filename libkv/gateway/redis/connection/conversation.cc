@@ -201,8 +201,9 @@ Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::share
 
 void Conversation::on_reply(uint64_t number, Reply reply) {
   count_errors(reply, &shared_.counters);
-  if (dispatcher_->is_in_doubt()) extend_doubt();
-  if (number + 1 < first_slot_ + slots_.size() || has_unbegun_input()) forbid_resending(&reply);
+  const bool has_followers = number + 1 < first_slot_ + slots_.size() || has_unbegun_input();
+  if (dispatcher_->is_in_doubt() && (has_followers || is_unavailable(reply))) extend_doubt();
+  if (has_followers) forbid_resending(&reply);
   window_ = std::clamp<size_t>(thresholds.redis_pipeline_bytes / reply.bytes(), 1,
                                std::min(window_ + 1, kWindowMax));
   expected_reply_bytes_ = std::max(reply.bytes(), expected_reply_bytes_ / 2);

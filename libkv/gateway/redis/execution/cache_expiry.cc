@@ -65,6 +65,10 @@ void renew_tag(KeyState* key) {
   if (key->cache_expiry + key->cache_ttl / 32 < latest_cache_expiry(*key)) ++key->writes;
 }
 
+void cut_expiry(KeyState* key) {
+  if (key->writes > 0 && key->expiry && key->now != WallTime()) apply_cache_ttl(key);
+}
+
 void apply_cache_ttl(KeyState* key) {
   if (key->cache_ttl == Duration() || !key->exists()) return;
   const WallTime latest = latest_cache_expiry(*key);

@@ -27,5 +27,7 @@ void renew_tag(KeyState* key);
 
 /// Call it before the key is stored.
 void apply_cache_ttl(KeyState* key);
+/// Call it after a command that writes, so that the next one sees the expiry that will be stored.
+void cut_expiry(KeyState* key);
 
 }  // namespace kv::redis

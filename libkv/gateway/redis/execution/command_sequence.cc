@@ -229,8 +229,8 @@ void CommandSequence::end_operation() {
 }
 
 void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
-  if (!outcome.failure || !is_unavailable(*outcome.failure)) served_at_ = shared_.link.now();
   if (outcome.failure) {
+    if (!is_unavailable(*outcome.failure)) served_at_ = shared_.link.now();
     on_failure(std::move(run), *outcome.failure);
     return end_operation();
   }
@@ -251,6 +251,7 @@ void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
 }
 
 void CommandSequence::finish(const Run& run, KeyOutcome outcome) {
+  served_at_ = shared_.link.now();
   run_length_max_ = std::min(run_length_max_ + run_length_max_ / 8 + 1, kRunLengthMax);
   if (outcome.is_aborted) {
     run.front().job->abort();
@@ -274,7 +275,8 @@ void CommandSequence::on_failure(Run run, const Reply& error) {
   checks_keys_ = is_unavailable(error) && !first.is_unordered;
   if (run.size() > 1) {
     // A command that uses up its time must not do so in one run after another.
-    if (is_unavailable(error) || limit_of(error) == Limit::script_time) {
+    const std::optional<Limit> limit = limit_of(error);
+    if (is_unavailable(error) || limit == Limit::script_time || limit == Limit::transaction_time) {
       run_singly_ = run.size();
     } else {
       run_length_max_ = run.size() / 2;
@@ -294,7 +296,8 @@ void CommandSequence::begin_doubt() {
 }
 
 void CommandSequence::fail(const Unit& unit, const Reply& error) {
-  if (unit.job->fail(unit.range, error) || is_unknown(error)) begin_doubt();
+  if (is_unknown(error)) begin_doubt();
+  if (unit.job->fail(unit.range, error)) begin_doubt();
 }
 
 /// Fails those of the first units whose keys cannot be read.
@@ -339,7 +342,9 @@ void CommandSequence::find_unavailable_keys() {
   const Duration timeout = shared_.settings.timeout;
   for (const std::string& key : keys) {
     const auto done = [search, key, on_read](const KeyOutcome& outcome) {
-      if (outcome.failure) search->failures.emplace(key, *outcome.failure);
+      // A command that overwrites the key does not need the time.
+      if (outcome.failure && outcome.failure->text != disputed_time_error().text)
+        search->failures.emplace(key, *outcome.failure);
       on_read();
     };
     shared_.queues.add(keyspace, key, {.connection = connection_, .done = done},

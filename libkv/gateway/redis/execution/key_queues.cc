@@ -294,6 +294,7 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
     const uint64_t writes = state.writes;
     if (steps[0].command->writes) renew_tag(&state);
     Reply reply = steps[0].command->run(state, steps[0].arguments);
+    cut_expiry(&state);
     *reply_bytes += reply.bytes();
     waiting.outcome.replies.push_back(std::move(reply));
     waiting.outcome.has_written = state.writes != writes;

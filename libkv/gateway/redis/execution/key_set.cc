@@ -117,7 +117,10 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
   for (Entry* entry : entries) save(entry);
   if (command.spread == KeySpread::one) renew_tag(states[0]);
   Reply reply = run_on_states(command, arguments, states);
-  for (Entry* entry : entries) count_write(entry);
+  for (Entry* entry : entries) {
+    cut_expiry(&entry->state);
+    count_write(entry);
+  }
   has_written_too_much_ = written_bytes_ > bytes_max();
   if (has_written_too_much_) return too_many_bytes_error(bytes_max());
   return reply;

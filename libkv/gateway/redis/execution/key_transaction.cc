@@ -165,7 +165,10 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     if (Value value = keys.take_unchanged(keys_[i]); is_collection(value))
       context_.decoded.keep(keyspace_ + '\0' + keys_[i], stored_value_of(records[i].record),
                             std::move(value));
-  const bool runs_again = needs_other_keys(keys);
+  // A run that lists keys fails anyway, so its listing need not be fetched.
+  const bool is_futile =
+      batch_.size() == 1 && first().is_run && keys.has_listed() && batch_[0].failure;
+  const bool runs_again = !is_futile && needs_other_keys(keys);
   first_.claims.clear();
   // A round that deletes in parts is too long for other scripts to wait for it.
   for (const std::string& key : first_.undeclared)
@@ -399,6 +402,7 @@ void KeyTransaction::finish_batch() {
 
 void KeyTransaction::finish_first(KeyOutcome outcome) {
   KeyOperation& operation = waiting_.front().operation;
+  outcome.has_written = outcome.has_written || first_.deleted;
   // The error of a limit says that the script has changed nothing.
   if (first_.deleted && !outcome.replies.empty() && limit_of(outcome.replies[0]))
     outcome.failure = outcome.replies[0];

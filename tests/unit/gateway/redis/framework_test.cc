@@ -381,6 +381,7 @@ TEST_F(FrameworkTest, ACacheExpiresAllKeysButShowsOnlyTheClientsExpiries) {
   for (const char* key : {"page", "long", "b"}) EXPECT_EQ(life_of(key), 1500s) << key;
   EXPECT_EQ(life_of("tag"), 1600s);
   EXPECT_EQ(run("ttl page\nttl long\nexpire rate 60 nx\nttl rate"), ":-1 :1500 :1 :60");
+  EXPECT_EQ(run("set cut x ex 99999\nttl cut"), "+OK :1500");
   cluster_.time += 30s;
   EXPECT_EQ(run("incr rate\nttl rate\npersist long\nttl long"), ":2 :30 :1 :-1");
   cluster_.time += 1000s;
