@@ -49,25 +49,43 @@ struct.pack('!4bxic2sf<l', 1, 2, 'abc', 'text', 0.5, -2^40), struct.size('!bd'),
 struct.unpack('dLc0', struct.pack('dLc0', 1798595864123, 2, 'ab'))
 {struct.unpack('Bc0I', '\1a\2\0\0\0')}, {struct.unpack('>hsxc2', '-\255\254a\0-bc', 2)}
 '' .. struct.unpack('d', struct.pack('d', 3)), pcall(struct.unpack, 'i', 'a'), (pcall(struct.pack, '?'))
-6 / 2 .. '', 2^53 + 1, 2^63 .. '', 1e15 .. '', 1799117599000000 * 10000 / 1e6, tostring(5 % 0), '\q', 2^63, -0.9
-_VERSION, redis.REPL_ALL, redis.LOG_WARNING, redis.breakpoint(), redis.replicate_commands(), type(redis.REDIS_VERSION)
-(function(...) return arg.n end)(1, 2), table.foreach({7}, math.max), table.foreachi({8}, math.max), table.getn({1})
-loadstring('return ARGV[1]')(), load(coroutine.wrap(function() coroutine.yield('return ') coroutine.yield(4) end))()
-{loadstring('x x')}, {loadstring('x x', '=name')}, {loadstring('\27Lua')}, {load(function() return {} end)}, loadstring('')()
-coroutine.wrap(function(a) coroutine.yield(redis.call('get', a)) end)(KEYS[1]), coroutine.resume(coroutine.create(function() error('x') end))
-math.randomseed(7), math.random(1000), math.random(-9, 2^31 - 1), tostring(math.random()), math.randomseed(-1), math.random(2^30)
-rawget(_G, 'absent') == nil, type(rawget(_G, 'struct')), rawget(redis, 'call') == redis.call, getmetatable(table), _G._G == _G
-getmetatable('').__index == string, (function() local n = 0 for _ in pairs(string) do n = n + 1 end return n end)(), next(bit) ~= nil
-redis.call('ping'), redis.call('ping', 'x'), redis.call('echo', 1e17), redis.call('echo', -0.1), redis.call('echo', -(0))
-redis.pcall('ping', 1, 2), redis.pcall('time', 1), redis.pcall('echo'), redis.pcall('get'), redis.pcall(), redis.pcall('get', {})
-redis.pcall('publish', 1), redis.pcall('keys'), cjson.encode(redis.pcall('incr', KEYS[1])), cjson.encode(redis.pcall('get'))
-redis.error_reply(), redis.status_reply(1), redis.error_reply('A \r\nb\r\n'), {ok = 'a\0b'}, {err = 'a\r\nb\n'}, {big_number = '1\n'}
-select('#', pcall(error, {})), redis.sha1hex(1), redis.sha1hex({}), {verbatim_string = {string = 'x'}}, {double = 1, big_number = '2'}
-cjson.encode({yak = 1, owl = 2, elk = 3, cat = 4, 5, [2.5] = 6}), cmsgpack.pack({yak = 1, owl = 2, elk = 3, cat = 4}), cjson.encode({1, [2^32] = 2})
-cjson.encode_invalid_numbers('null'), cjson.encode(1 / 0), cjson.encode_invalid_numbers(true), cjson.encode(-1 / 0), cjson.encode_invalid_numbers('off')
-cjson.encode_number_precision(3), cjson.encode(1234.5), cjson.encode_number_precision(14), cjson.new().encode_max_depth(), cjson._VERSION
-bit.tohex(255, -2^31), bit.tobit(2^53), cmsgpack.unpack('\207\255\255\255\255\255\255\255\254'), cmsgpack.unpack_limit('\1\2', 0)
-""".strip().split("\n")
+6 / 2 .. '', 2^53 + 1, 2^63 .. '', 1e15 .. '', 1799117599000000 * 10000 / 1e6, tostring(5 % 0), '\q',
+    2^63, -0.9
+_VERSION, redis.REPL_ALL, redis.LOG_WARNING, redis.breakpoint(), redis.replicate_commands(),
+    type(redis.REDIS_VERSION)
+(function(...) return arg.n end)(1, 2), table.foreach({7}, math.max), table.foreachi({8}, math.max),
+    table.getn({1})
+loadstring('return ARGV[1]')(), load(coroutine.wrap(function() coroutine.yield('return ')
+    coroutine.yield(4) end))()
+{loadstring('x x')}, {loadstring('x x', '=name')}, {loadstring('\27Lua')}, {load(function()
+    return {} end)}, loadstring('')()
+coroutine.wrap(function(a) coroutine.yield(redis.call('get', a)) end)(KEYS[1]),
+    coroutine.resume(coroutine.create(function() error('x') end))
+math.randomseed(7), math.random(1000), math.random(-9, 2^31 - 1), tostring(math.random()),
+    math.randomseed(-1), math.random(2^30)
+rawget(_G, 'absent') == nil, type(rawget(_G, 'struct')), rawget(redis, 'call') == redis.call,
+    getmetatable(table), _G._G == _G
+getmetatable('').__index == string, (function() local n = 0 for _ in pairs(string)
+    do n = n + 1 end return n end)(), next(bit) ~= nil
+redis.call('ping'), redis.call('ping', 'x'), redis.call('echo', 1e17), redis.call('echo', -0.1),
+    redis.call('echo', -(0))
+redis.pcall('ping', 1, 2), redis.pcall('time', 1), redis.pcall('echo'), redis.pcall('get'),
+    redis.pcall(), redis.pcall('get', {})
+redis.pcall('publish', 1), redis.pcall('keys'), cjson.encode(redis.pcall('incr', KEYS[1])),
+    cjson.encode(redis.pcall('get'))
+redis.error_reply(), redis.status_reply(1), redis.error_reply('A \r\nb\r\n'), {ok = 'a\0b'},
+    {err = 'a\r\nb\n'}, {big_number = '1\n'}
+select('#', pcall(error, {})), redis.sha1hex(1), redis.sha1hex({}), {verbatim_string = {string = 'x'}},
+    {double = 1, big_number = '2'}
+cjson.encode({yak = 1, owl = 2, elk = 3, cat = 4, 5, [2.5] = 6}), cmsgpack.pack({yak = 1, owl = 2,
+    elk = 3, cat = 4}), cjson.encode({1, [2^32] = 2})
+cjson.encode_invalid_numbers('null'), cjson.encode(1 / 0), cjson.encode_invalid_numbers(true),
+    cjson.encode(-1 / 0), cjson.encode_invalid_numbers('off')
+cjson.encode_number_precision(3), cjson.encode(1234.5), cjson.encode_number_precision(14),
+    cjson.new().encode_max_depth(), cjson._VERSION
+bit.tohex(255, -2^31), bit.tobit(2^53), cmsgpack.unpack('\207\255\255\255\255\255\255\255\254'),
+    cmsgpack.unpack_limit('\1\2', 0)
+""".replace("\n    ", " ").strip().split("\n")
 # Each of these is a whole script. Most of them fail, and their errors must be equal too.
 SCRIPTS = r"""
 error('no')
@@ -115,11 +133,15 @@ return struct.unpack('i', 'abcd', 0)
 return struct.pack('i33', 1)
 return struct.size('c99999999999')
 redis.setresp(3) return {true, false, redis.call('get', KEYS[2]) == nil}
-redis.setresp(3) redis.call('hset', KEYS[2], 'a', 1) return {redis.call('hgetall', KEYS[2]), redis.call('del', KEYS[2])}
-redis.setresp(3) redis.call('sadd', KEYS[2], 'a') return {redis.call('smembers', KEYS[2]), redis.call('del', KEYS[2])}
-redis.setresp(3) redis.call('zadd', KEYS[2], 1.5, 'a') return {redis.call('zrange', KEYS[2], 0, 1, 'withscores'), redis.call('zpopmin', KEYS[2])}
-""".strip().split("\n")
-HEADERS = ["#!lua", "#!lua flags=", "#!lua  flags=no-writes,allow-oom\r", "#!lua flags=no-writes,", "#!lua flags=x", "#!lua x", "#!js"]
+redis.setresp(3) redis.call('hset', KEYS[2], 'a', 1) return {redis.call('hgetall', KEYS[2]),
+    redis.call('del', KEYS[2])}
+redis.setresp(3) redis.call('sadd', KEYS[2], 'a') return {redis.call('smembers', KEYS[2]),
+    redis.call('del', KEYS[2])}
+redis.setresp(3) redis.call('zadd', KEYS[2], 1.5, 'a') return {redis.call('zrange', KEYS[2], 0, 1,
+    'withscores'), redis.call('zpopmin', KEYS[2])}
+""".replace("\n    ", " ").strip().split("\n")
+HEADERS = ["#!lua", "#!lua flags=", "#!lua  flags=no-writes,allow-oom\r", "#!lua flags=no-writes,",
+           "#!lua flags=x", "#!lua x", "#!js"]
 MATCHES = """
 local all = {}
 for a, b in string.gmatch(ARGV[1], ARGV[2]) do all[#all + 1] = {a, b} end
@@ -133,7 +155,8 @@ JSON = "return cjson.encode(cjson.decode(ARGV[1]))"
 MSGPACK = "return cmsgpack.pack(0, cmsgpack.unpack(ARGV[1]))"
 PACK = "return {struct.pack(ARGV[1], unpack(ARGV, 2)), pcall(struct.size, ARGV[1])}"
 UNPACK = "return cmsgpack.pack(struct.unpack(ARGV[1], ARGV[2]))"
-JSON_PARTS = [*'[]{}:,"" \\\0', '"a":', '"b"', "1", "-", "0", "e9", ".5", "x", "+", "nan", "Inf", "null", "true", "\\u00", "\\ud83d", "\\ude00", "e9"]
+JSON_PARTS = [*'[]{}:,"" \\\0', '"a":', '"b"', "1", "-", "0", "e9", ".5", "x", "+", "nan", "Inf",
+              "null", "true", "\\u00", "\\ud83d", "\\ude00", "e9"]
 MSGPACK_PARTS = [bytes([byte]) for byte in [0, 0, 0, 1, 2, 0x7f, 0x81, 0x92, 0xa1, 0xff, *range(0xc0, 0xe0)]]
 FORMAT_PARTS = [*"<>! bBhHlLTiIfdxcs", "!2", "i3", "I7", "i16", "c0", "c2"]
 NUMBERS = [0, 1, -1, 2.5, -2.5, 300, -70000, 2**32, 2**53, -2**63, 2**63 + 2**20, 1e30, -1e30]
@@ -164,7 +187,8 @@ for protocol in 2, 3:
         check("EVAL", f"return {{{expression}}}", 1, "key", 5)
     for script in SCRIPTS:
         check("EVAL", script, 2, "key", "other", may_fail=True)
-for name, header, command in itertools.product(["EVAL", "EVAL_RO"], HEADERS, ["'del', KEYS[1]", "'publish', 1, 2"]):
+for name, header, command in itertools.product(["EVAL", "EVAL_RO"], HEADERS,
+                                               ["'del', KEYS[1]", "'publish', 1, 2"]):
     check(name, f"{header}\nreturn redis.call({command})", 1, "other", may_fail=True)
 for arguments in ["FLUSH", "ASYNC"], ["FLUSH", "LATER"], ["KILL", "NOW"]:
     check("SCRIPT", *arguments, may_fail=True)
