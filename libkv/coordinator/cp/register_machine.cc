@@ -174,7 +174,7 @@ void RegisterMachine::begin_round(const Step& step) {
     return;
   }
   reserved_bytes_.reset();
-  is_leading_ = may_lead(step.at);
+  is_leading_ = may_lead();
   if (!is_leading_) return bid(step);
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
   ballot_ = lead.record.ballot;
@@ -182,16 +182,12 @@ void RegisterMachine::begin_round(const Step& step) {
   decide(lead.record, lead.round, KV_PLANTED(tell_from_memory), step);
 }
 
-bool RegisterMachine::may_lead(const Moment& at) const {
+bool RegisterMachine::may_lead() const {
   const bool stands =
       lead_ && lead_->record.ballot.epoch == row().changed && lead_->map_round == row().round;
-  const auto must_prepare = [&](const Asked& asked) {
+  // Only the answers to a prepare tell whether the keyspace has reached its size limit.
+  const auto must_prepare = [this](const Asked& asked) {
     const RegisterRequest& request = asked.request;
-    // Transactions reach a key through any coordinator, so an old lead is most likely outbid.
-    if (request.verb() == ChangeVerb::lock &&
-        at.best_guess() - wall_time_of(static_cast<int64_t>(lead_->record.ballot.time)) > 1s)
-      return true;
-    // Only the answers to a prepare tell whether the keyspace has reached its size limit.
     return request.in_doubt || needs_reservation(request, lead_->record) ||
            (plan_->keyspace->bytes_max != 0 && request.change &&
             may_grow(lead_->record, *request.change));

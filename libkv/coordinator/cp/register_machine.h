@@ -107,7 +107,7 @@ class RegisterMachine {
   RegisterFacts facts() const { return {plan_->epoch(), answers_.agreed(), majority()}; }
 
   void begin_round(const Step& step);
-  bool may_lead(const Moment& at) const;
+  bool may_lead() const;
   void bid(const Step& step);
   void ask(msg::RegisterVerb verb, const Step& step);
   void look(const Step& step);
