@@ -114,6 +114,11 @@ void SlowMembers::compare(Instant now) {
                 [now](const auto& each) { return now - each.second.judged_at >= kVerdictLife; });
   began_ = now;
   sent_ = answers_ = 0;
+  // Limits rise slowly. If most members still had one, the others would get all of the load.
+  const auto is_limited = [](const auto& each) { return each.second.limit != 0; };
+  if (2 * static_cast<size_t>(std::ranges::count_if(members_, is_limited)) > members_.size())
+    for (auto& [number, member] : members_)
+      if (member.limit != 0 && member.strikes == 1) member = {.judged_at = member.judged_at};
   // In an overloaded cluster, the requests that leave one member make the next one slow.
   const auto slow = static_cast<size_t>(
       std::ranges::count_if(members_, [&](const auto& each) { return is_slow(each.first, now); }));

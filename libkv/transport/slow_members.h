@@ -49,7 +49,7 @@ class SlowMembers {
     double limit = 0;                ///< In requests a second. Zero means none.
     Instant free_at{};               ///< The limit allows the next request then.
     Instant judged_at{};
-    std::optional<Instant> avoided_since;
+    std::optional<Instant> avoided_since = {};
     Duration slow_latency{};  ///< A moving average over the slow comparisons.
 
     Duration mean() const { return latencies / answers; }

@@ -224,8 +224,7 @@ class OverloadTrial {
     offer(kSteadyShare, 1s);
     event_ == 0 ? burst() : pause(event_ == 1 ? DaemonKind::node : DaemonKind::coordinator);
     offer(kSteadyShare, 2 * kLoadTimeout);
-    // All windows narrow for a moment every five seconds, so a shorter time may be mostly that.
-    const double served = offer(kSteadyShare, 5s);
+    const double served = offer(kSteadyShare, 1s);
     expect(results_.failed == 0 && results_.slowest < 500ms && served > 0.9 * kSteadyShare,
            "the overload has not passed");
   }

@@ -79,6 +79,27 @@ TEST(SlowMembers, NoneIsLimitedOnceHalfOfThemAreSlow) {
   }
 }
 
+TEST(SlowMembers, MembersThatWereSlowInTurnDoNotAllKeepTheirLimits) {
+  SlowMembers members;
+  Instant now{1h};
+  const auto run = [&](Duration time, uint16_t slow) {
+    std::map<uint16_t, int> requests;
+    for (const Instant end = now + time; now < end; now += 1ms) {
+      const auto member = static_cast<uint16_t>(1 + now.time_since_epoch() / 1ms % 3);
+      if (members.is_at_limit(member, now)) continue;
+      members.on_sent(member, now);
+      members.on_answer(member, member == slow ? 50ms : 1ms, now);
+      ++requests[member];
+    }
+    return requests;
+  };
+  run(1s, 1);
+  run(1s, 2);
+  auto requests = run(200ms, 2);
+  EXPECT_GT(requests[1], requests[3] * 9 / 10);
+  EXPECT_LT(requests[2], requests[3] / 2);
+}
+
 TEST(SlowMembers, OthersNeedNotBeAsFastAsTheNearestMember) {
   SlowMembers members(1);
   for (Instant now; now < Instant(2s); now += 1ms) {
