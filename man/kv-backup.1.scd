@@ -33,7 +33,7 @@ _client.routing_ is false. It uses up to about 250 MiB of memory in a cluster of
 
 In every cp keyspace, a backup contains each transaction wholly or not at all. For that, *kv-backup* rereads the keys that
 transactions have touched during its scan, which needs disk space for a second copy of the keyspace's file. A minority of a
-partition's replicas may be down or restart meanwhile.
+partition's replicas may be down or restart meanwhile. Commands of a Redis pipeline that each write one key count as single writes.
 
 To catch up, it delays new transactions of the keyspace, usually for some tens of milliseconds. None of them fails, and other
 requests continue. A pause ends after 500 ms, also if *kv-backup* is killed, and takes at most a third of a transaction's

@@ -330,7 +330,7 @@ _has\_all\_rounds_. The coordinator can then determine the outcome.
 ```
 24 ClientTxn    id u64, time_left duration, keyspace text, put putid,
                 keys list of txn_key, takes_word bool, until duration, clock u64
-                {, queued duration, holds bool, continues putid}
+                {, queued duration, holds bool, continues putid, is_batch bool}
 
 txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
           condition u8, version putid, expected bytes]
@@ -420,7 +420,8 @@ lasts, set _refuses\_shortage_ and try other coordinators.
 ## Polls for intents
 
 *kv-backup*(1) uses these polls to copy whole transactions. With _intents_ 1, a watch's poll returns at once with the keys that
-have an intent, or whose intent was removed since the cursors. The client reads those keys again. With 2, all coordinators also
+have an intent, or whose intent was removed since the cursors. The client reads those keys again. A transaction
+with _is\_batch_ is neither reported nor paused, so a backup may contain only some of its changes. With 2, all coordinators also
 pause the keyspace's new transactions for up to 500 ms, and at most a tenth of the time. 3 ends the pause.
 
 ```
@@ -502,11 +503,11 @@ A record that a transaction has locked has format 2, which clients never receive
 record     [2, kind, context, siblings, ballot, intent]
   intent   [client u64, number u64, primary bytes, others list of bytes,
             committed bool, change, began time, patience duration
-            {, client u64, number u64}]
+            {, client u64, number u64 {, is_batch bool}}]
              client, number     the id of the attempt
              others, committed  set only at the primary
              change             a sibling; nil at the primary and at a key that is only read
-             the last two       put id of the transaction that continues this hold
+             the second pair    put id of the transaction that continues this hold, or 0, 0
 ```
 
 # ADMINISTRATION

@@ -82,16 +82,16 @@ What exceeds the *LIMITS* of a transaction fails, and changes nothing, with thes
 - MGET, EXISTS, TOUCH, DEL and UNLINK are split into atomic parts.
 - In a database of _redis.caches_, so are an MSET and a MULTI, and the gateway logs _not\_atomic_. A MULTI stays whole if it
   follows a WATCH, or has a command that needs several keys at once, such as RENAME or SUNION.
+- In such a database, a script may delete more keys (*CACHES*).
 
-The parts run in order, and end at the first failure. _redis.always\_atomic_ refuses these splits. *CACHES* has one more
-exception, for scripts that delete many keys.
+The parts run in order, and end at the first failure. _redis.always\_atomic_ refuses all these splits.
 
 _redis.atomic\_multi = false_ is faster, but splits those commands in every database, and keeps the order only for each key. A
 pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that stays whole, are still atomic.
 
 A key or value that is too large undoes its script or MULTI. If a MULTI has only one key or is split, only that command fails.
-A WATCH may miss a write that changes nothing, or a key that one script or MULTI creates and deletes again. AUTH, HELLO, SELECT
-of another database, and the commands on whole databases are not allowed in a MULTI.
+A WATCH may miss a write that changes nothing. AUTH, HELLO, SELECT of
+another database, and the commands on whole databases are not allowed in a MULTI.
 
 # SCANS
 
@@ -110,8 +110,8 @@ A tag must outlive its entries. So a set or sorted set gets the whole time at ea
 none. Any other key gets about fifteen sixteenths of the time when it is created, and no write extends that. Keep sessions,
 locks and version counters in another database.
 
-In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes go first, one by
-one, and *its DEL counts each as existing*. Its other changes then commit together, and the keys are deleted once more. Other
+In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes are counted and
+deleted first, one by one. Its other changes then commit together, and the keys are deleted once more. Other
 clients can see these steps, and a failure among them is UNKNOWN; the tags then remain for a retry.
 
 If the gateway dies after the commit, another one finishes the flush within about five seconds, or as soon as a command lists,
@@ -177,7 +177,7 @@ watched another key. Any other transaction runs.
 
 Without a majority, a command fails after _client.timeout_, which is 5 seconds by default. Even under overload it ends within 1.5
 times that. A write that is in doubt may take one more second, and a large value or a slow link gets the time that it needs. In a
-pipeline, the time may start only after the previous reply, and a command that is tried again may take twice the timeout.
+pipeline, the time may start only after the previous reply.
 Split commands and scans have it for each part.
 
 Give the Redis library a socket timeout of at least twice _client.timeout_, so that it learns each outcome. go-redis, redis-py, ioredis and
@@ -231,7 +231,7 @@ not count scripts, cached collections or the program, so allow a container 1.5 t
 ; include daemon-readiness
 
 It also starts without the cluster or a keyspace, and then logs _database\_not\_served_. PING does not ask the cluster; use GET
-for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most twice _client.timeout_, plus one second.
+for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most _client.timeout_ plus one second.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected.
 INFO shows counters, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists

@@ -16,7 +16,7 @@
 //
 // That needs a majority of each partition whose lists of changes are unbroken since the partition
 // was read. Other members may fail. The pause only helps it to end; safety does not rest on it.
-// Writes of single keys are not followed.
+// Writes of single keys are not followed, and neither are batches (msg::ClientTxn).
 //
 // Pure; deterministic. Not thread-safe. After `end`, no call.
 #pragma once

@@ -75,8 +75,8 @@ Ballot decode_ballot(MsgpackReader& reader) {
 
 void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   if (!intent) return writer.nil();
-  const bool is_continued = intent->continued_by != PutId();
-  writer.array(kIntentFields + (is_continued ? 2 : 0));
+  const size_t later_fields = intent->is_batch ? 3 : intent->continued_by != PutId() ? 2 : 0;
+  writer.array(kIntentFields + later_fields);
   writer.unsigned_integer(intent->attempt.client);
   writer.unsigned_integer(intent->attempt.number);
   writer.bytes(intent->primary);
@@ -86,9 +86,10 @@ void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   intent->change ? encode_sibling(*intent->change, writer) : writer.nil();
   writer.integer(microseconds_of(intent->began));
   writer.unsigned_integer(static_cast<uint64_t>(microseconds_of(intent->patience)));
-  if (!is_continued) return;
+  if (later_fields == 0) return;
   writer.unsigned_integer(intent->continued_by.client);
   writer.unsigned_integer(intent->continued_by.number);
+  if (intent->is_batch) writer.boolean(true);
 }
 
 SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
@@ -113,6 +114,10 @@ SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
     extra -= 2;
     intent.continued_by.client = reader.unsigned_integer();
     intent.continued_by.number = reader.unsigned_integer();
+    if (extra > 0) {
+      --extra;
+      intent.is_batch = reader.boolean();
+    }
   }
   reader.skip(extra);
   return SharedIntent(std::move(intent));

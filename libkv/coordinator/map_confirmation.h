@@ -19,7 +19,7 @@ namespace kv {
 class MapConfirmation {
  public:
   /// Starts again, and returns the id for the Hello that each of `members` must be sent. Answers to
-  /// earlier ones may have waited in a socket, and no longer count.
+  /// earlier ones may have waited in a socket, so they are ignored.
   msg::RequestId begin(std::set<MemberNumber> members, Instant deadline) {
     answers_missing_ = members.size() / 2 + 1;
     silent_ = std::move(members);

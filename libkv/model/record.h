@@ -58,6 +58,7 @@ struct Intent {
   Duration patience{};
   /// The put id of the transaction that has continued this hold. No other may do so after it.
   PutId continued_by = {};
+  bool is_batch = false;  ///< As in msg::ClientTxn.
 
   size_t key_bytes() const;
   friend bool operator==(const Intent&, const Intent&) = default;
@@ -76,6 +77,8 @@ class SharedIntent {
   bool is_of(const PutId& attempt) const { return intent_ && intent_->attempt == attempt; }
   /// Returns true if the value beside it may be outdated.
   bool is_pending() const { return intent_ && !intent_->is_committed; }
+  /// Returns true if a backup must contain all of the transaction's changes or none.
+  bool concerns_backups() const { return intent_ && !intent_->is_batch; }
 
   friend bool operator==(const SharedIntent& a, const SharedIntent& b) {
     return a.intent_ == b.intent_ || (a && b && *a == *b);

@@ -154,6 +154,7 @@ bool RegisterDraft::lock(const RegisterChange& change, BytesView key) {
   if (!is_met(change, value, version())) return false;
   Intent intent = intent_ ? *intent_ : *change.intent;
   intent.continued_by = change.intent->continued_by;
+  intent.is_batch = change.intent->is_batch;
   if (change.put != PutId() && key != intent.primary &&
       !(intent_ && KV_PLANTED(txn_continue_without_changes))) {
     intent.change = sibling_for(change);

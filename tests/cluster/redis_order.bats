@@ -38,9 +38,21 @@ run_scenario() {
     started+=($!)
   done
   await 60 eval '[[ $(cli exists {1,2,3,4}:699) == 4 ]]'
-  for _ in 1 2; do kv-backup --quiet --keyspace "$database" --timeout 60s backups; done
+  for _ in 1 2; do kv-backup --keyspace "$database" --timeout 60s backups; done 2>report
+  # Catching up with them would depend on the machine's speed.
+  assert_equal "$(grep -c '2800 keys' report) $(grep -c 'read again' report)" '2 0'
   assert_equal "$(kv-dump --from backups --keyspace "$database" --jsonl | wc -l)" 2800
   kill -0 "${started[@]: -4}"
+}
+
+@test "a WATCH notices a key that a script creates and deletes again" {
+  use_redis 3
+  local keys
+  for keys in '1 scratch' '2 scratch other'; do
+    printf '%s\n' 'WATCH scratch' "EVAL \"redis.call('set', KEYS[1], 1) return redis.call('del', KEYS[1])\" $keys" \
+      MULTI 'INCR done' EXEC 'EXISTS done' | cli | xargs >replies
+    assert_equal "$(<replies)" 'OK 1 OK QUEUED 0'
+  done
 }
 
 @test "in a pipeline, only the commands on unavailable keys fail" {

@@ -129,6 +129,7 @@ SimGatewayOptions RedisScenario::Impl::draw_settings(double cache_share) {
   if (random_.chance(0.3)) options.window = 1 + random_.below(4);
   if (random_.chance(cache_share)) {
     settings.caches = settings.databases;
+    settings.is_always_atomic = false;  // It would refuse the flushes in parts.
     options.facts = {24h};
     return options;
   }

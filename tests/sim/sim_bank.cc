@@ -86,6 +86,12 @@ void SimTeller::write(const msg::PutDone& snapshot) {
   const msg::KeyRecord& from = snapshot.records.at(0);
   const msg::KeyRecord& to = snapshot.records.at(1);
   const int64_t balance = balance_in(from.record);
+  if (random().chance(0.2)) {
+    // A backup does not follow a batch, which must not hide the transactions before it.
+    txn.is_batch = true;
+    txn.keys = {set_balance(from, balance), set_balance(to, balance_in(to.record))};
+    return start(requests_, std::move(txn));
+  }
   if (balance != 0 && random().chance(0.3)) {
     const msg::TxnKey same = set_balance(from, balance);
     msg::ClientPut put;

@@ -52,6 +52,7 @@ TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Dura
   primary_ = is_first ? 0 : static_cast<size_t>(primary - request_.keys.begin());
   intent_.attempt = {seed, 0};
   intent_.primary = key(primary_);
+  intent_.is_batch = request_.is_batch;
   intent_.patience = patience + patience_for(transaction_bytes(request_)) +
                      patience_for_keys(request_.keys.size());
 }
@@ -193,7 +194,8 @@ void TransactionDriver::continue_hold(StepActions* actions) {
 void TransactionDriver::begin_unless_paused(const Moment& at, StepActions* actions) {
   if (at.now < paused_until_ && !delay_limit_)
     delay_limit_ = at.now + std::min(limits::transaction_pause_max, (lock_deadline_ - at.now) / 3);
-  is_delayed_ = writes(request_) && at.now < paused_until_ && at.now < delay_limit_;
+  is_delayed_ =
+      writes(request_) && !request_.is_batch && at.now < paused_until_ && at.now < delay_limit_;
   if (!is_delayed_) return begin_attempt(actions);
   actions->wake_at = std::min(paused_until_, *delay_limit_);
 }

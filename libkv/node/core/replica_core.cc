@@ -74,11 +74,16 @@ Status ReplicaCore::drop_copy(const PartitionKey& partition) {
 
 void ReplicaCore::note_intent(const std::string& engine_key, const Record& before,
                               const Record& after) {
-  if (after.intent && !before.intent.is_of(after.intent->attempt)) intents[engine_key] = now();
-  if (after.intent) lock_space.on_locked(engine_key, after.value_bytes());
-  if (!before.intent || after.intent) return;
-  lock_space.release(engine_key);
-  intents.erase(engine_key);
+  if (after.intent) {
+    const auto [known, is_new] = intents.try_emplace(engine_key);
+    if (is_new || !before.intent.is_of(after.intent->attempt)) known->second.since = now();
+    known->second.concerns_backups = after.intent.concerns_backups();
+    lock_space.on_locked(engine_key, after.value_bytes());
+  } else if (before.intent) {
+    lock_space.release(engine_key);
+    intents.erase(engine_key);
+  }
+  if (!before.intent.concerns_backups() || after.intent.concerns_backups()) return;
   if (ended_intents.run() == 0 || KV_PLANTED(backup_forget_ended_intents)) return;
   if (const auto key = parse_record_key(engine_key)) ended_intents.add(key->keyspace, key->name);
 }

@@ -160,8 +160,12 @@ struct ReplicaCore {
   std::unique_ptr<Promises> promises;  ///< Set when the replica opens.
   ReplicaCounters counters;
   ClientLoad clients;
-  /// The engine keys of own records that may have an intent, and since when (intent_search.h).
-  std::map<std::string, Instant> intents;
+  struct KnownIntent {
+    Instant since{};
+    bool concerns_backups = true;
+  };
+  /// By engine key: the own records that may have an intent (intent_search.h).
+  std::map<std::string, KnownIntent> intents;
   LockSpace lock_space;
   ChangeRing changes{settings.change_ring_keys, limits::change_ring_bytes};  ///< For watchers.
   /// The keys whose intent was removed, for backups. Plain writes cannot overflow it.

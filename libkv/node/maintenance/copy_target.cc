@@ -196,7 +196,8 @@ void CopyTarget::count_records(const Table& table) {
   Leaves& leaves = core_.store.leaves;
   core_.counters.records_ingested += table.added.size();
   for (const std::string& key : table.keys_with_intents)
-    core_.intents.try_emplace(key, core_.now());
+    core_.intents.try_emplace(key, ReplicaCore::KnownIntent{core_.now()})
+        .first->second.concerns_backups = true;
   if (table.ingest->met_drop()) {
     core_.partitions.tally.invalidate(partition);
     return leaves.rebuild(partition);

@@ -15,8 +15,8 @@ std::vector<std::string> old_intents(ReplicaCore& core) {
   const Instant then = core.now() - limits::abandoned_intent_age;
   std::vector<std::string> engine_keys;
   size_t count = 0;
-  for (const auto& [key, since] : core.intents) {
-    if (since > then) continue;
+  for (const auto& [key, intent] : core.intents) {
+    if (intent.since > then) continue;
     if (++count <= thresholds.sampled_intents) {
       engine_keys.push_back(key);
     } else if (const size_t place = core.random.below(count); place < engine_keys.size()) {
@@ -46,7 +46,7 @@ void IntentSearch::begin() {
 }
 
 void IntentSearch::on_found(const std::string& engine_key, size_t bytes) {
-  core_.intents.try_emplace(engine_key, core_.began);
+  core_.intents.try_emplace(engine_key, ReplicaCore::KnownIntent{core_.began});
   core_.lock_space.on_locked(engine_key, bytes);
 }
 
@@ -67,9 +67,9 @@ void IntentSearch::verify(const std::string& engine_key) {
 void IntentSearch::report(Report* status) const {
   const Instant now = core_.now();
   std::map<KeyspaceId, Duration> oldest;
-  for (const auto& [key, since] : core_.intents)
+  for (const auto& [key, intent] : core_.intents)
     if (const auto parsed = parse_record_key(key))
-      oldest[parsed->keyspace] = std::max(oldest[parsed->keyspace], now - since);
+      oldest[parsed->keyspace] = std::max(oldest[parsed->keyspace], now - intent.since);
   Report ages = Report::array();
   for (const auto& [keyspace, age] : oldest)
     ages.append(Report::object()

@@ -76,10 +76,11 @@ void ChangePolls::poll_intents(Poll poll, KeyspaceId keyspace) {
   // A copy that has lost data lacks locks that it has acknowledged, and cannot settle its old ones.
   const bool has_lost_data = has_silent_copy(keyspace);
   told.lost = told.lost || has_lost_data;
-  for (const auto& [engine_key, since] : core_.intents) {
+  for (const auto& [engine_key, intent] : core_.intents) {
     if (has_lost_data || told.keys.size() >= thresholds.changes_page_keys ||
         KV_PLANTED(backup_ignore_present_intents))
       break;
+    if (!intent.concerns_backups) continue;
     if (const auto key = parse_record_key(engine_key); key && key->keyspace == keyspace)
       told.keys.emplace_back(key->name);
   }

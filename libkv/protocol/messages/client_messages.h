@@ -187,8 +187,11 @@ struct ClientTxn {
   /// The hold whose locks this transaction takes over. It must name the same keys, with the same
   /// first one. If it changes nothing, it only ends the hold.
   PutId continues = {};
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
+  /// Its writes share a transaction only to save round trips. A backup may contain any of them
+  /// without the others, as with puts, so it neither follows nor pauses the transaction.
+  bool is_batch = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  static constexpr size_t kLaterFields = 4;
 };
 
 /// A step of a transaction that one coordinator hands to another, because its key is contended.

@@ -158,6 +158,11 @@ TEST(RecordCodec, OnlyARecordWithAnIntentHasFormatTwo) {
   EXPECT_EQ(decode_record(SharedBytes(bytes)).value(), record);
   for (size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(decode_record(SharedBytes(bytes.substr(0, size))).has_value());
+
+  Intent batch = *record.intent;
+  batch.is_batch = true;
+  record.intent = SharedIntent(batch);
+  EXPECT_EQ(decode_record(SharedBytes(encode_record(record))).value(), record);
 }
 
 TEST(RecordCodec, UnsortedSiblingsAreRefused) {

@@ -152,7 +152,7 @@ void RedisServer::begin_stop() {
   poll_for(process_.stop_signals, kSignalsId, EPOLLIN, 0);
   listeners_.clear();
   while (!handshakes_.empty()) close(*handshakes_.begin());
-  stop_at_ = shared_.link.now() + 2 * shared_.settings.timeout + 1s;
+  stop_at_ = shared_.link.now() + shared_.settings.timeout + 1s;
   for (auto& [id, connection] : connections_) {
     connection.conversation->stop();
     wake(id);

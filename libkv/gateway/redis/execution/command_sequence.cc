@@ -37,6 +37,16 @@ bool CommandSequence::Unit::may_write() const {
   return std::ranges::any_of(steps(), &KeyStep::may_write);
 }
 
+bool CommandSequence::Unit::may_write_several_keys() const {
+  const KeyStep* first = nullptr;
+  for (const KeyStep& step : steps()) {
+    if (!step.may_write()) continue;
+    if (first == nullptr) first = &step;
+    if (!step.is_plain() || step.arguments[1] != first->arguments[1]) return true;
+  }
+  return false;
+}
+
 void CommandSequence::Unit::add_keys(std::vector<BytesView>* keys) const {
   for (const auto& [key, version] : job->watched()) keys->push_back(key);
   for (const KeyStep& step : steps()) {
@@ -80,16 +90,19 @@ void CommandSequence::advance_later() {
 void CommandSequence::advance() {
   is_due_ = false;
   while (!waiting_.empty()) {
-    const Unit& first = waiting_.front();
+    Unit& first = waiting_.front();
     const bool may_overlap =
         is_unordered_ && first.is_unordered && in_flight_ < thresholds.redis_bulk_keys_at_once;
     if (in_flight_ > 0 && !may_overlap) return;
+    const Instant now = shared_.link.now();
+    const Duration timeout = shared_.settings.timeout;
+    if (!first.first_since) first.first_since = now;
     if (is_in_doubt_) {
       fail(take_first(1)[0], behind_unknown_error());
     } else if (first.job->has_failed()) {
       const Reply error = first.job->error_for_the_rest();
       fail(take_first(1)[0], error);
-    } else if (time_in_vain(first) >= shared_.settings.timeout * 3 / 2) {
+    } else if (now - *first.first_since >= timeout || time_in_vain(first) >= timeout * 3 / 2) {
       fail(take_first(1)[0], waited_too_long_error(false));
     } else if (std::exchange(checks_keys_, false) && waiting_.size() > 1) {
       find_unavailable_keys();
@@ -178,8 +191,9 @@ void CommandSequence::start(Run run) {
   const bool is_lone_step = run.size() == 1 && first.range.size() == 1;
   KeyOperation operation{.connection = connection_, .watched = job.watched()};
   operation.is_run = run.size() > 1;
+  operation.is_batch = std::ranges::none_of(run, &Unit::may_write_several_keys);
   operation.may_delete_in_parts = is_lone_step && first.steps()[0].script &&
-                                  !job.is_transaction() &&
+                                  !job.is_transaction() && !shared_.settings.is_always_atomic &&
                                   shared_.queues.facts_of(job.keyspace()).cache_ttl > Duration();
   std::vector<BytesView> named;
   named.reserve(run.size());
@@ -204,8 +218,9 @@ void CommandSequence::start(Run run) {
   const Duration timeout = shared_.settings.timeout;
   const Duration for_memory = job.is_split() ? Duration() : job.waited();
   operation.has_waited_for_memory = 2 * for_memory > timeout;
-  // A run leaves half of the time for redoing it.
-  const Duration waited = std::max({for_memory, operation.is_run ? timeout / 2 : Duration(),
+  // A run leaves time for probing its keys, and for redoing it.
+  const Duration waited = std::max({for_memory + (shared_.link.now() - *first.first_since),
+                                    operation.is_run ? timeout * 2 / 3 : Duration(),
                                     std::min(time_in_vain(first), timeout - time_min(timeout))});
   const size_t writes = operation.may_write() ? 1 : 0;
   shared_.writes_in_flight += writes;

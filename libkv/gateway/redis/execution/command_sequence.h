@@ -48,9 +48,12 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
     StepRange range;
     Instant added{};
     bool is_unordered = false;  ///< It has one key, and need not wait for other such units.
+    std::optional<Instant> first_since =
+        {};  ///< Its timeout runs from then, through all its tries.
 
     std::span<KeyStep> steps() const { return job->steps(range); }
     bool may_write() const;
+    bool may_write_several_keys() const;
     /// Adds the keys that it names or watches.
     void add_keys(std::vector<BytesView>* keys) const;
   };

@@ -147,8 +147,10 @@ bool RunningJob::finish(StepRange range, std::span<Reply> replies) {
 
 const char* RunningJob::why_not_split(Limit limit) const {
   if (!is_transaction_ && steps_[0].script && limit == Limit::transaction_keys)
-    return "; only in a database of redis.caches that has a ttl may a script delete more keys, if "
-           "it does not read them";
+    return settings_.is_always_atomic ? "; redis.always_atomic forbids deleting more keys in parts"
+                                      : "; only in a database of redis.caches that has a ttl may a "
+                                        "script delete more keys, if "
+                                        "it does not read them";
   if (steps_.size() < 2 || !is_separable()) return "";
   return settings_.is_always_atomic ? "; redis.always_atomic forbids splitting it"
                                     : "; only a database in redis.caches splits an MSET or a MULTI";

@@ -50,8 +50,7 @@ KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& l
     bytes += reply.bytes();
     outcome.replies.push_back(std::move(reply));
   }
-  if (operation.is_run &&
-      (keys.refusals() != refusals || keys.hides_creation() || keys.has_listed()))
+  if (operation.is_run && (keys.refusals() != refusals || keys.has_listed()))
     return {.failure = Reply::error("ERR the commands cannot take effect together")};
   // A MULTI on one key reports the error among its replies.
   const auto too_large = std::ranges::find_if(outcome.replies, is_size_error);

@@ -53,6 +53,7 @@ struct KeyOperation {
   /// Its steps are separate commands (command_sequence.h). It fails as a whole if one of them might
   /// have another result alone.
   bool is_run = false;
+  bool is_batch = false;  ///< None of those commands writes more than one key (msg::ClientTxn).
   /// It is a lone script in a cache. If it needs too many keys, its unread deletes may go first.
   bool may_delete_in_parts = false;
 

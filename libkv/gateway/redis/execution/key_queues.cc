@@ -245,7 +245,7 @@ void KeyQueues::begin(Queue& queue) {
     const KeyOutcome& first = queue.waiting.front().outcome;
     // It has no replies if it has failed, or has become a transaction.
     if (queue.batch > 0 && !first.replies.empty() && !first.replies.front().is_error())
-      return put(queue, std::move(state), std::nullopt);
+      return put(queue, std::move(state), std::nullopt, false);
   }
   queue.has_own_turn() ? get(queue) : go_on(queue);
 }
@@ -277,8 +277,9 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
     for (; arrived > 0 && queue.has_own_turn(); --arrived) fail_first(queue, disputed_time_error());
     return go_on(queue);
   }
+  const bool did_exist = state.exists();
   run_batch(queue, queue.waiting.size(), version, state);
-  if (state.writes > 0) return put(queue, std::move(state), version);
+  if (state.writes > 0) return put(queue, std::move(state), version, did_exist);
   decoded_.keep(queue.name, stored_value_of(done.record), std::move(state.value));
   // Later operations may know of a write that this get has not seen.
   if (!KV_PLANTED(answer_late_reads_from_an_earlier_get)) shorten_batch(queue, arrived);
@@ -320,25 +321,10 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   add_transaction(std::string(queue.keyspace()), {key}, std::move(moved), waiting.deadline);
 }
 
-/// The delete of a missing key makes no new version, so a WATCH would not notice a batch that
-/// creates the key and deletes it again. Such a batch ends before the last delete.
 void KeyQueues::run_batch(Queue& queue, size_t most, const std::optional<Version>& version,
                           KeyState& state) {
-  const bool is_missing = !state.exists();
-  for (;;) {
-    KeyState missing = is_missing ? state : KeyState();
-    most = run_operations(queue, most, version, state);
-    if (!is_missing || state.exists() || most == 0) return;
-    shorten_batch(queue, 0);
-    state = std::move(missing);
-  }
-}
-
-/// Returns the number of operations after which the key last existed, or 0.
-size_t KeyQueues::run_operations(Queue& queue, size_t most, const std::optional<Version>& version,
-                                 KeyState& state) {
   const Instant end = link_.now() + kBatchTimeMax;
-  size_t reply_bytes = 0, last_existing = 0;
+  size_t reply_bytes = 0;
   if (link_.now() < queue.unbatched_until) most = std::min<size_t>(most, 1);
   for (queue.batch = 0; queue.batch < most && reply_bytes < thresholds.redis_batch_reply_bytes;) {
     Waiting& next = queue.waiting[queue.batch];
@@ -351,14 +337,13 @@ size_t KeyQueues::run_operations(Queue& queue, size_t most, const std::optional<
                         (state.writes > 0 || operation.watched.begin()->second != version)};
     if (!next.outcome.is_aborted) run_operation(queue, next, state, &reply_bytes);
     ++queue.batch;
-    if (state.exists()) last_existing = queue.batch;
     // Only the batch's last state gets a version.
     if (operation.steps.empty() || (queue.batch < most && link_.now() >= end)) break;
   }
-  return last_existing;
 }
 
-void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& version) {
+void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& version,
+                    bool did_exist) {
   if (lacks_time(state)) {
     fail_batch(queue, disputed_time_error());
     return go_on(queue);
@@ -376,6 +361,7 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   if (!tasks_.start_write(queue.task, size)) return go_on(queue);
   decoded_.keep(queue.name, request.value.view(), std::move(state.value));
   ++counters_.puts;
+  if (request.tombstone && !did_exist) return delete_with_new_version(queue, request);
   if (KV_PLANTED(redis_mislabel_decoded_values))
     return link_.send(request, [this, &queue, stored = request.value](const ClientReply& reply) {
       const auto& done = std::get<msg::PutDone>(reply);
@@ -387,12 +373,34 @@ void KeyQueues::put(Queue& queue, KeyState state, const std::optional<Version>& 
   });
 }
 
+/// A WATCH must notice a batch that creates the key and deletes it again. A put leaves the version
+/// of a missing key as it is, but a transaction makes a new one.
+void KeyQueues::delete_with_new_version(Queue& queue, const msg::ClientPut& put) {
+  msg::ClientTxn request;
+  request.time_left = put.time_left;
+  request.queued = put.queued;
+  request.keyspace = put.keyspace;
+  request.is_batch = true;
+  request.keys.push_back({.key = put.key,
+                          .action = msg::TxnAction::remove,
+                          .condition = put.condition,
+                          .version = put.version});
+  link_.send(std::move(request), [this, &queue](const ClientReply& reply) {
+    auto done = std::get<msg::PutDone>(reply);
+    if (done.answer == Answer::ok && !done.records.empty())
+      done.context = done.records[0].record.context;
+    on_put(queue, done);
+  });
+}
+
 void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   const Instant now = link_.now();
   if (done.answer == Answer::conflict) {
     ++counters_.conflicts;
     queue.streak.end();
-  } else if (done.answer == Answer::denied && queue.batch > 1 && is_size_limit_text(done.detail)) {
+  } else if (queue.batch > 1 &&
+             (done.answer == Answer::invalid ||
+              (done.answer == Answer::denied && is_size_limit_text(done.detail)))) {
     queue.unbatched_until = now + limit_.timeout;
   } else if (done.answer != Answer::ok) {
     shorten_batch(queue, count_failed(queue, queue.batch, done.answer));

@@ -150,9 +150,8 @@ class KeyQueues {
   void get(Queue& queue);
   void on_get(Queue& queue, size_t arrived, const msg::GetDone& done);
   void run_batch(Queue& queue, size_t most, const std::optional<Version>& version, KeyState& state);
-  size_t run_operations(Queue& queue, size_t most, const std::optional<Version>& version,
-                        KeyState& state);
-  void put(Queue& queue, KeyState state, const std::optional<Version>& version);
+  void put(Queue& queue, KeyState state, const std::optional<Version>& version, bool did_exist);
+  void delete_with_new_version(Queue& queue, const msg::ClientPut& put);
   void on_put(Queue& queue, const msg::PutDone& done);
   size_t count_failed(const Queue& queue, size_t served, Answer answer) const;
   static void shorten_batch(Queue& queue, size_t most);

@@ -77,7 +77,7 @@ Reply KeySet::refusal() {
 
 Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need need) {
   if (auto error = check_pairs(command, arguments, absent_)) return *error;
-  if (options_.deletes_unread && deletes(command)) return delete_keys(command, arguments);
+  if (options_.unread_keys != nullptr && deletes(command)) return delete_keys(command, arguments);
   return run_on_entries(command, arguments, need);
 }
 
@@ -91,7 +91,8 @@ Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments)
       return list_too_large_error();
     } else if (unread_deletes_.insert(key).second) {
       unread_bytes_ += sizeof(std::string) + key.size();
-      ++count;
+      const auto known = options_.unread_keys->find(key);
+      count += known == options_.unread_keys->end() || known->second ? 1 : 0;
     }
   }
   return Reply::integer(count);
@@ -129,20 +130,12 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
 void KeySet::count_write(Entry* entry) {
   const size_t bytes = entry->state.writes > 0 ? stored_bytes_of(entry->state.value) : 0;
   written_bytes_ += bytes - std::exchange(entry->written_bytes, bytes);
-  entry->has_existed = entry->has_existed || entry->state.exists();
 }
 
 std::optional<Reply> KeySet::exceeded_limit() const {
   if (has_overflowed_) return too_many_keys_error(options_.keys_max);
   if (has_written_too_much_) return too_many_bytes_error(bytes_max());
   return std::nullopt;
-}
-
-bool KeySet::hides_creation() const {
-  return std::ranges::any_of(entries_, [](const auto& each) {
-    const Entry& entry = each.second;
-    return entry.was_missing && entry.has_existed && !entry.state.exists();
-  });
 }
 
 Reply KeySet::run_on_states(const KeyCommand& command, const Arguments& arguments,

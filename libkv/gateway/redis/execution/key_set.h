@@ -26,14 +26,17 @@ enum class Need : uint8_t {
   required,
 };
 
+using KeyExistence = std::map<std::string, bool>;
+
 class KeySet {
  public:
   struct Options {
     bool may_guess = false;  ///< If not, a key that was not added gets an error.
     size_t keys_max = limits::transaction_keys_max;
     bool takes_optional_keys = true;
-    /// DEL only notes a key that was not added, in unread_deletes(), and counts it as existing.
-    bool deletes_unread = false;
+    /// If set, DEL only notes a key that was not added, in unread_deletes(), and looks here for
+    /// its reply. It guesses that a key exists which is not listed.
+    const KeyExistence* unread_keys = nullptr;
     size_t unread_bytes_max = 0;
     KeyListings* listings = nullptr;
   };
@@ -78,8 +81,6 @@ class KeySet {
   std::optional<Reply> exceeded_limit() const;
   /// True if a script has listed keys. A listing may be older than the snapshot.
   bool has_listed() const { return has_listed_; }
-  /// True if a missing key was created and deleted again, which makes no new version.
-  bool hides_creation() const;
   /// Counts the commands that have failed because one of their keys could not be used.
   uint64_t refusals() const { return refusals_; }
   /// Returns the undeclared keys in the order of their need, as far as a transaction has room for
@@ -96,7 +97,6 @@ class KeySet {
     bool is_probed = false;
     bool needs_value = false;
     Need need = Need::none;
-    bool was_missing = !state.exists(), has_existed = false;
     size_t written_bytes = 0;  ///< Its share of `written_bytes_`.
   };
   struct Saved {
@@ -107,7 +107,7 @@ class KeySet {
   };
 
   /// The commit of a flush in parts needs one key for its mark.
-  size_t room() const { return options_.keys_max - (options_.deletes_unread ? 1 : 0); }
+  size_t room() const { return options_.keys_max - (options_.unread_keys != nullptr ? 1 : 0); }
   Entry* find(const std::string& key, Need need);
   void need_value(Entry* entry);
   Reply refusal();

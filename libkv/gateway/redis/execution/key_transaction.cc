@@ -9,14 +9,6 @@
 
 namespace kv::redis {
 
-namespace {
-
-/// A batch ends after this many operations in a row that it could not commit, since they are
-/// likely to run in vain.
-constexpr size_t kUncommittableMax = 16;
-
-}  // namespace
-
 void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
   while (!is_finished() && deadline() <= now)
     finish_first(
@@ -38,6 +30,10 @@ bool KeyTransaction::needs_no_values() const {
       return step.script || needs_value(*step.command, step.arguments);
     });
   });
+}
+
+bool KeyTransaction::is_batch() const {
+  return std::ranges::all_of(waiting_, [](const Waiting& each) { return each.operation.is_batch; });
 }
 
 /// A script that deletes unread has no declared keys, since most of them need not be read.
@@ -82,6 +78,7 @@ void KeyTransaction::read_snapshot(Duration waited) {
   msg::ClientTxn request;
   request.time_left = context_.limit.for_request(deadline(), round_began_);
   request.queued = waited;
+  request.is_batch = is_batch();
   request.keyspace = keyspace_;
   // After a conflict, an operation that watches keys is most likely aborted.
   const auto written = std::ranges::find(keys_, first_.conflicting_write);
@@ -157,10 +154,11 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     first_.listings = std::make_unique<KeyListings>(keyspace_, context_.cursors);
   KeySet keys(std::move(absent),
               {true, thresholds.redis_transaction_keys, first_.takes_optional_keys,
-               first_.deletes_unread, context_.list_memory.bytes_max(), first_.listings.get()});
+               first_.deletes_unread ? &first_.existence : nullptr,
+               context_.list_memory.bytes_max(), first_.listings.get()});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
-  const size_t committable = run_batch(keys, versions, records);
+  run_batch(keys, versions);
   for (size_t i = 0; i < keys_.size(); ++i)
     if (Value value = keys.take_unchanged(keys_[i]); is_collection(value))
       context_.decoded.keep(keyspace_ + '\0' + keys_[i], stored_value_of(records[i].record),
@@ -184,10 +182,32 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     return end_round();
   }
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
-  if (committable == batch_.size()) return commit(keys, versions);
-  first_.batch_max = committable;
-  batch_.clear();
-  run_on(records);
+  const auto is_known = [this](const std::string& key) { return first_.existence.contains(key); };
+  if (!std::ranges::all_of(keys.unread_deletes(), is_known)) return probe_deletes(keys, records);
+  commit(keys, versions);
+}
+
+/// Finds out which of the keys that the script deletes exist, and runs it again on the same
+/// snapshot.
+void KeyTransaction::probe_deletes(const KeySet& keys, const std::vector<msg::KeyRecord>& records) {
+  std::vector<std::string> unknown;
+  size_t bytes = 0;
+  for (const std::string& key : keys.unread_deletes()) {
+    if (first_.existence.contains(key)) continue;
+    unknown.push_back(key);
+    bytes += sizeof(std::string) + key.size();
+  }
+  if (!take_list_memory(bytes)) return refuse(list_too_large_error());
+  const auto on_probed = [this, records,
+                          began = context_.link.now()](const std::optional<Reply>& failure) {
+    waiting_.front().deadline += context_.link.now() - began;  // The reads have their own time.
+    if (failure) return refuse(*failure);
+    batch_.clear();
+    run_on(records);
+  };
+  context_.flushes.probe(keyspace_,
+                         std::make_shared<const std::vector<std::string>>(std::move(unknown)),
+                         &first_.existence, on_probed);
 }
 
 /// If so, it chooses the keys of the next round.
@@ -208,41 +228,21 @@ bool KeyTransaction::needs_other_keys(const KeySet& keys) {
   return true;
 }
 
-/// Returns how many of the operations that it has run may share a commit. The delete of a missing
-/// key makes no new version, so a WATCH would not notice if one of them created a key and another
-/// deleted it.
-size_t KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions,
-                                 const std::vector<msg::KeyRecord>& records) {
-  std::vector<bool> was_created(keys_.size());
-  const auto hides_creation = [&] {
-    bool hides = false;
-    for (size_t i = 0; i < keys_.size(); ++i) {
-      const bool was_missing = std::ranges::all_of(records[i].record.siblings, &Sibling::tombstone);
-      if (!was_missing || !keys.is_written(keys_[i])) continue;
-      const bool exists = keys.use(keys_[i]).exists();
-      hides = hides || (was_created[i] && !exists);
-      was_created[i] = was_created[i] || exists;
-    }
-    return hides;
-  };
+void KeyTransaction::run_batch(KeySet& keys, const KeyVersions& versions) {
   const Instant end = context_.link.now() + kBatchTimeMax;
   const auto has_changed = [&](const KeyVersions::value_type& watched) {
     return keys.use(watched.first).writes > 0 || versions.at(watched.first) != watched.second;
   };
-  size_t reply_bytes = 0, committable = 0;
+  size_t reply_bytes = 0;
   for (const Waiting& each : waiting_) {
     const KeyOperation& operation = each.operation;
     batch_.push_back(std::ranges::any_of(operation.watched, has_changed)
                          ? KeyOutcome{.is_aborted = true}
                          : run_steps(operation, keys, context_.link, &reply_bytes));
-    if (waiting_.size() == 1 || !hides_creation()) committable = batch_.size();
-    if (runs_singly_ || batch_.size() == first_.batch_max ||
-        batch_.size() - committable == kUncommittableMax || keys.has_guessed() ||
-        batch_.back().failure || reply_bytes >= thresholds.redis_batch_reply_bytes ||
-        context_.link.now() >= end)
+    if (runs_singly_ || keys.has_guessed() || batch_.back().failure ||
+        reply_bytes >= thresholds.redis_batch_reply_bytes || context_.link.now() >= end)
       break;
   }
-  return committable;
 }
 
 /// Leaves the request without keys if nothing is written. Returns an error, or nothing.
@@ -311,9 +311,6 @@ void KeyTransaction::delete_unread(const KeySet& keys, msg::ClientTxn request) {
       first_.deleted ? first_.deleted : std::make_shared<const Keys>();
   Keys added, all;
   std::ranges::set_difference(keys.unread_deletes(), *before, std::back_inserter(added));
-  size_t bytes = 0;
-  for (const std::string& key : added) bytes += sizeof(std::string) + key.size();
-  if (!take_list_memory(bytes)) return refuse(list_too_large_error());
   std::ranges::merge(*before, added, std::back_inserter(all));
   first_.deleted = std::make_shared<const Keys>(std::move(all));
   // Without a commit no tag changes, so the keys need no list.
@@ -346,6 +343,7 @@ void KeyTransaction::send_commit(msg::ClientTxn request) {
   if (request.keys.empty()) return finish_batch();
   request.time_left = context_.limit.for_request(deadline(), context_.link.now());
   request.continues = std::exchange(hold_, {});
+  request.is_batch = is_batch();
   const auto written =
       std::ranges::find_if(request.keys, [](const msg::TxnKey& key) { return writes(key); });
   std::string key(written->key.view());

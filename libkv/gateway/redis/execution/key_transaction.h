@@ -89,7 +89,7 @@ class KeyTransaction {
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
-    size_t batch_max = 0;  ///< If set, its batch has at most this many operations.
+    KeyExistence existence;  ///< Of the keys that it deletes unread, before it has deleted them.
     FlushList flush_list;
     PartedFlushes::Keys deleted;  ///< Sorted. Null until the first of them goes.
     std::unique_ptr<KeyListings> listings;
@@ -100,6 +100,7 @@ class KeyTransaction {
 
   bool only_overwrites() const;
   bool needs_no_values() const;
+  bool is_batch() const;
   bool is_declared(const std::string& key) const;
   bool is_probed(const std::string& key) const;
   bool take_list_memory(size_t bytes);
@@ -110,8 +111,8 @@ class KeyTransaction {
   void run_on(const std::vector<msg::KeyRecord>& records);
   std::optional<Reply> load_keys(const std::vector<msg::KeyRecord>& records, KeySet* keys,
                                  KeyVersions* versions);
-  size_t run_batch(KeySet& keys, const KeyVersions& versions,
-                   const std::vector<msg::KeyRecord>& records);
+  void run_batch(KeySet& keys, const KeyVersions& versions);
+  void probe_deletes(const KeySet& keys, const std::vector<msg::KeyRecord>& records);
   bool needs_other_keys(const KeySet& keys);
   std::optional<Reply> describe_commit(KeySet& keys, const KeyVersions& versions,
                                        msg::ClientTxn* request) const;

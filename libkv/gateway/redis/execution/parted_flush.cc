@@ -94,6 +94,18 @@ void PartedFlushes::delete_keys(const std::string& keyspace, const Keys& keys, O
   run_(keyspace, {keys->size(), make, {}, std::move(done)});
 }
 
+void PartedFlushes::probe(const std::string& keyspace, const Keys& keys, KeyExistence* existence,
+                          OnEnd done) {
+  const auto make = [keys, existence](size_t i) {
+    auto operation = operation_for({"exists", (*keys)[i]});
+    operation.second.done = [keys, existence, i](const KeyOutcome& outcome) {
+      if (!outcome.failure) existence->emplace((*keys)[i], outcome.replies[0].number > 0);
+    };
+    return operation;
+  };
+  run_(keyspace, {keys->size(), make, {}, std::move(done)});
+}
+
 /// The deletes come first, because they make room for the list in a full keyspace.
 void PartedFlushes::delete_first(const std::string& keyspace, const Keys& keys, FlushList* list,
                                  OnEnd done) {

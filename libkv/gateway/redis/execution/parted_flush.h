@@ -1,6 +1,7 @@
 // Deletes the entries of a cache for a script that has more of them than a transaction has keys.
 //
-//   delete the entries ─▶ store their list ─▶ commit ─▶ delete them again ─▶ remove the list
+//   probe the entries ─▶ delete them ─▶ store their list ─▶ commit ─▶ delete again ─▶ remove the
+//   list
 //
 // The entries go before the commit, so that a retry after a failure still finds their tag. They go
 // again afterwards, because an entry that was stored anew in between has lost its tag. No retry
@@ -47,6 +48,8 @@ class PartedFlushes {
       : link_(link), stored_bytes_max_(stored_bytes_max), run_(std::move(run)) {}
 
   static FlushList new_list(Random& random);
+  /// Notes in `existence` whether each key exists. It calls back later.
+  void probe(const std::string& keyspace, const Keys& keys, KeyExistence* existence, OnEnd done);
   /// Deletes the keys. Unless the list is null, it then adds them to the list, and the list's tags
   /// to the index. It calls back later.
   void delete_first(const std::string& keyspace, const Keys& keys, FlushList* list, OnEnd done);

@@ -42,6 +42,7 @@ class PausedTransactionsTest : public ::testing::Test {
     msg::ClientTxn txn;
     txn.time_left = time;
     txn.put = {1, 1};
+    txn.is_batch = is_batch_;
     txn.keys = {{SharedBytes::copy_of("a"), action}, {SharedBytes::copy_of("b"), action}};
     transactions_.begin(PeerId{1}, txn, keyspace_, at_);
     while (!transactions_.has_output()) {
@@ -52,6 +53,8 @@ class PausedTransactionsTest : public ::testing::Test {
     EXPECT_TRUE(transactions_.take_output().replies.empty());
     return at_.now - began;
   }
+
+  bool is_batch_ = false;
 
  private:
   Keyspace keyspace_;
@@ -71,6 +74,11 @@ TEST_F(PausedTransactionsTest, AWriteKeepsTwoThirdsOfItsTime) {
   const Duration delay = delay_of(msg::TxnAction::put, 600ms);
   EXPECT_GT(delay, 50ms);
   EXPECT_LE(delay, 200ms);
+}
+
+TEST_F(PausedTransactionsTest, ABatchDoesNotWait) {
+  is_batch_ = true;
+  EXPECT_EQ(delay_of(msg::TxnAction::put, 5s), 0ms);
 }
 
 TEST_F(PausedTransactionsTest, ASnapshotDoesNotWait) {

@@ -121,8 +121,9 @@ TEST_F(CommandSequenceTest, AFloodBehindAnUnknownWriteFailsButNotForEver) {
 }
 
 TEST_F(CommandSequenceTest, InAnOutageAPipelineEndsWithinTwoTimeouts) {
-  shared_.writes_in_flight = 100;
-  for (const bool reads_work : {false, true}) {
+  for (const int variant : {0, 1, 2, 3}) {
+    const bool reads_work = variant % 2 == 1;
+    shared_.writes_in_flight = variant < 2 ? 100 : 0;  // Only an idle gateway makes a run of them.
     const Instant began = cluster_.time;
     send(repeated(16, "set k", " v\n"));
     while (!cluster_.sent.empty()) {
@@ -131,14 +132,35 @@ TEST_F(CommandSequenceTest, InAnOutageAPipelineEndsWithinTwoTimeouts) {
         if (!reads_work || !std::holds_alternative<msg::ClientGet>(request))
           time = std::visit([](const auto& each) { return each.time_left; }, request);
       cluster_.time += time;
+      EXPECT_TRUE(!client_->output().empty() || cluster_.time - began <= settings_.timeout * 3 / 2)
+          << variant;
       for (const auto& [request, done] : std::exchange(cluster_.sent, {}))
         done(time > Duration() ? refusal_to(request, Answer::unavailable, "")
                                : cluster_.carry_out(request));
       advance();
     }
-    EXPECT_LT(cluster_.time - began, 2 * settings_.timeout) << reads_work;
+    EXPECT_LT(cluster_.time - began, 2 * settings_.timeout) << variant;
     EXPECT_EQ(finish().find('+'), std::string::npos);
   }
+}
+
+TEST_F(CommandSequenceTest, TheTimeoutOfACommandCoversAllOfItsTries) {
+  send(repeated(16, "incr k", "\n"));
+  const Instant began = cluster_.time;
+  // Each read succeeds at its last moment, and each write fails then.
+  while (client_->output().empty()) {
+    cluster_.time +=
+        std::visit([](const auto& each) { return each.time_left; }, cluster_.sent.at(0).first);
+    for (const auto& [request, done] : std::exchange(cluster_.sent, {})) {
+      const auto* txn = std::get_if<msg::ClientTxn>(&request);
+      const bool is_write =
+          txn != nullptr ? writes(*txn) : std::holds_alternative<msg::ClientPut>(request);
+      done(is_write ? refusal_to(request, Answer::unavailable, "") : cluster_.carry_out(request));
+    }
+    advance();
+  }
+  EXPECT_LE(cluster_.time - began, settings_.timeout * 3 / 2);
+  EXPECT_TRUE(finish().starts_with("-UNAVAILABLE"));
 }
 
 TEST_F(CommandSequenceTest, ACommandOnAnUnavailableKeyLeavesTimeForThoseBehindIt) {
@@ -152,11 +174,16 @@ TEST_F(CommandSequenceTest, ACommandOnAnUnavailableKeyLeavesTimeForThoseBehindIt
 TEST_F(CommandSequenceTest, InALongPipelineNoCommandRunsOutOfTimeBehindUnavailableKeys) {
   cluster_.unavailable = {"x"};
   send(repeated(40, "incr k", "\nincr x\n"));
-  while (client_->has_commands_in_flight())
-    step([this](ClientReply& reply) {
-      const auto* done = std::get_if<msg::PutDone>(&reply);
-      if (done != nullptr && done->answer != Answer::ok) cluster_.time += settings_.timeout;
+  while (client_->has_commands_in_flight()) {
+    const Duration time_left = cluster_.sent.empty()
+                                   ? Duration()
+                                   : std::visit([](const auto& each) { return each.time_left; },
+                                                cluster_.sent.back().first);
+    step([&](ClientReply& reply) {
+      if (std::visit([](const auto& done) { return done.answer != Answer::ok; }, reply))
+        cluster_.time += time_left;
     });
+  }
   EXPECT_EQ(cluster_.values.size(), 40U);
 }
 
@@ -188,8 +215,10 @@ TEST_F(CommandSequenceTest, EachCommandOfARunHasTheLimitsForItself) {
   EXPECT_EQ(cluster_.values["q600"], "1");
 }
 
-TEST_F(CommandSequenceTest, AWatchNoticesAKeyThatAPipelineCreatesAndDeletes) {
-  for (const char* pipeline : {"set a 1\ndel a\n", "incr b\nincr a\nincr c\ndel a\nincr d\n"}) {
+TEST_F(CommandSequenceTest, AWatchNoticesAKeyThatIsCreatedAndDeletedAtOnce) {
+  for (const char* pipeline : {"set a 1\ndel a\n", "incr b\nincr a\nincr c\ndel a\nincr d\n",
+                               "multi\nincr a\ndel a\nexec\n", "multi\nmset a 1 b 1\ndel a\nexec\n",
+                               "eval \"redis.call('set', 'a', 1) redis.call('del', 'a')\" 1 a\n"}) {
     run("watch a");
     const auto other = std::make_shared<Conversation>(shared_, 2, [] {});
     other->receive(pipeline);
@@ -197,6 +226,21 @@ TEST_F(CommandSequenceTest, AWatchNoticesAKeyThatAPipelineCreatesAndDeletes) {
     while (other->has_commands_in_flight()) step();
     EXPECT_EQ(run("multi\nget a\nexec"), "+OK +QUEUED *-1") << pipeline;
   }
+}
+
+TEST_F(CommandSequenceTest, ARunIsABatchUnlessOneOfItsCommandsWritesSeveralKeys) {
+  const auto is_batch_with = [this](const std::string& command) {
+    send(command + "\n" + repeated(8, "incr k", "\n"));
+    step();
+    const bool is_batch = std::get<msg::ClientTxn>(cluster_.sent.at(0).first).is_batch;
+    finish();
+    return is_batch;
+  };
+  for (const char* command : {"set a 1", "mget a b", "del a", "multi\nget b\nincr a\nincr a\nexec"})
+    EXPECT_TRUE(is_batch_with(command)) << command;
+  for (const char* command : {"mset a 1 b 1", "del a b", "rpoplpush a b",
+                              "multi\nincr a\nincr b\nexec", "eval \"return 1\" 1 a"})
+    EXPECT_FALSE(is_batch_with(command)) << command;
 }
 
 TEST_F(CommandSequenceTest, AReadOrDeleteIsOneRequestUnlessItIsTooLarge) {

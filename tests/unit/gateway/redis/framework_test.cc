@@ -220,6 +220,22 @@ TEST_F(FrameworkTest, OnlyInACacheMayAScriptDeleteMoreKeysThanATransactionHas) {
   EXPECT_EQ(cluster_.values, (Values{{"other", "kept"}}));
 }
 
+TEST_F(FrameworkTest, AScriptThatDeletesInPartsCountsOnlyTheKeysThatExist) {
+  facts_.cache_ttl = 1h;
+  store_entries(3000);
+  for (int i = 1; i <= 3000; i += 3) cluster_.values.erase("entry:" + std::to_string(i));
+  // It stops at the 1,500th key that exists, so a wrong count would leave other keys.
+  const std::string script =
+      "eval \"local n = 0 for i = 1, 3000 do n = n + redis.call('del', 'entry:' .. i) "
+      "if n == 1500 then redis.call('set', 'last', i) break end end return n\" 0";
+  settings_.is_always_atomic = true;
+  EXPECT_EQ(run(script), "-LIMIT");
+  EXPECT_EQ(cluster_.values.size(), 2000U);
+  settings_.is_always_atomic = false;
+  EXPECT_EQ(run(script + "\nget last\nexists entry:2250 entry:2252"), ":1500 2250 :1");
+  EXPECT_EQ(cluster_.values.size(), 501U);
+}
+
 TEST_F(FrameworkTest, AfterAFailureAmongTheDeletesARetryStillFindsTheTag) {
   facts_.cache_ttl = 1h;
   store_entries(2000);

@@ -29,6 +29,10 @@ class OneKeyCluster final : public ClusterLink {
       done.context = context_of(version);
       return done;
     }
+    if (std::holds_alternative<msg::ClientTxn>(request)) {
+      store("");
+      return msg::PutDone();
+    }
     msg::GetDone done;
     done.record = {RecordKind::linearizable, context_of(version), {Sibling()}};
     done.record.siblings[0].value = SharedBytes::copy_of(value);
@@ -92,7 +96,7 @@ TEST_F(KeyQueuesTest, OverwritesBeforeADeleteStillShareAPut) {
   add({"del", "k"});
   finish();
   EXPECT_EQ(replies_.back(), "1");
-  EXPECT_EQ(queues_.counters().puts, 2U);
+  EXPECT_EQ(queues_.counters().puts, 1U);
 }
 
 TEST_F(KeyQueuesTest, AConflictRunsTheBatchAgain) {

@@ -114,25 +114,12 @@ TEST_F(KeyTransactionTest, CommandsThatCreateAndDeleteAKeyStillShareCommits) {
     return shared_.queues.counters().transactions - before;
   };
   run("rpush a x y");
-  EXPECT_EQ(commits_for({"rpoplpush a b", "rpoplpush b a"}), 2U);
+  EXPECT_EQ(commits_for({"rpoplpush a b", "rpoplpush b a"}), 1U);
   EXPECT_EQ(run("llen a\nexists b"), ":2 :0");
   EXPECT_EQ(commits_for({"eval \"redis.call('set', KEYS[2], 1) redis.call('del', KEYS[2]) "
                          "return redis.call('incr', KEYS[1])\" 2 n scratch"}),
             1U);
   EXPECT_EQ(run("get n"), "100");
-  // A key is missing for `gap` commands, and then exists until the end.
-  Random random(1);
-  for (int i = 0; i < 20; ++i) {
-    const size_t gap = 1 + random.below(32);
-    std::vector<std::string> commands;
-    for (size_t at = 0; at < 100; ++at)
-      commands.push_back(std::string("eval \"redis.call('") +
-                         (at > 0 && at <= gap ? "del" : "incr") +
-                         "', KEYS[1]) return redis.call('incr', KEYS[2])\" 2 x count");
-    run("del x\ndel count");
-    EXPECT_EQ(commits_for(commands), gap < 16 ? 1U : 2U) << gap;
-    EXPECT_EQ(run("get x\nget count"), std::to_string(99 - gap) + " 100") << gap;
-  }
 }
 
 TEST_F(KeyTransactionTest, ACommitThatMayBeStoredIsReportedAndNotMadeAgain) {

@@ -41,7 +41,8 @@ class TransactionalCluster final : public ClusterLink {
     if (const auto* put = std::get_if<msg::ClientPut>(&request)) {
       const auto action = put->tombstone ? msg::TxnAction::remove : msg::TxnAction::put;
       return apply(
-          {{put->key, action, put->value, {}, put->expires_at, put->condition, put->version}});
+          {{put->key, action, put->value, {}, put->expires_at, put->condition, put->version}},
+          true);
     }
     const msg::PutDone read = apply({{std::get<msg::ClientGet>(request).key}});
     msg::GetDone done;
@@ -72,7 +73,7 @@ class TransactionalCluster final : public ClusterLink {
     }
     return page;
   }
-  msg::PutDone apply(const std::vector<msg::TxnKey>& keys) {
+  msg::PutDone apply(const std::vector<msg::TxnKey>& keys, bool is_put = false) {
     msg::PutDone done;
     for (const msg::TxnKey& each : keys)
       if (each.condition == ConditionKind::version &&
@@ -90,8 +91,9 @@ class TransactionalCluster final : public ClusterLink {
     size_t bytes = 0;
     for (const msg::TxnKey& each : keys) {
       const std::string key(each.key.view());
-      // As in the cluster, the delete of a missing key makes no new version.
-      if (writes(each) && (each.action != msg::TxnAction::remove || values.contains(key)))
+      // As in the cluster, a put that deletes a missing key makes no new version.
+      if (writes(each) &&
+          (!is_put || each.action != msg::TxnAction::remove || values.contains(key)))
         store(key, each.value.view());
       if (each.action == msg::TxnAction::remove) values.erase(key);
       if (writes(each)) expiries[key] = each.expires_at;
