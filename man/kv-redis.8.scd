@@ -70,7 +70,7 @@ CLIENT SETINFO, NO-EVICT and NO-TOUCH, FUNCTION FLUSH and LIST, and CONFIG SET o
 commands get an error, among them those for blocking, streams and pub/sub.
 
 A hash, set, sorted set or list is stored as one value, so it gets slower as it grows. HSCAN, SSCAN and ZSCAN return all matches
-in one page. Sets are listed in the order of their bytes. A score of -0 is returned as 0.
+in one page, unless they are over 1,000 and over a given COUNT. Sets are listed in the order of their bytes. A score of -0 is returned as 0.
 
 # ATOMICITY
 

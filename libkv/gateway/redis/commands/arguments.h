@@ -36,7 +36,7 @@ std::string literal_prefix(BytesView pattern);
 /// The options of SCAN, HSCAN, SSCAN and ZSCAN.
 struct ScanOptions {
   std::string pattern = "*";
-  int64_t count = 10;
+  std::optional<int64_t> count = {};
   std::optional<std::string> type = {};
   bool without_values = false;
 };

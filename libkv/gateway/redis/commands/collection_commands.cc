@@ -3,7 +3,35 @@
 #include <algorithm>
 #include <numeric>
 
+#include "libkv/base/hash.h"
+
 namespace kv::redis {
+
+/// A page is a range of the elements' hashes, and its cursor the first of them. So a cursor stays
+/// valid at any gateway, however the collection changes. It also fits into a number of Lua.
+Reply scan_page(Reply matches, size_t stride, uint64_t cursor, std::optional<int64_t> count) {
+  // Each page reads the whole value, so short ones would be slow.
+  constexpr int64_t kPageElementsMin = 1000;
+  const size_t most = count ? static_cast<size_t>(std::max(*count, kPageElementsMin)) : SIZE_MAX;
+  const auto position_at = [&matches](size_t item) {
+    return hash64(matches.items[item].text) >> 32;
+  };
+  std::vector<uint64_t> left;
+  for (size_t i = 0; i < matches.items.size(); i += stride)
+    if (const uint64_t position = position_at(i); position >= cursor) left.push_back(position);
+  uint64_t last = UINT64_MAX;
+  if (left.size() > most) {
+    const auto end = left.begin() + static_cast<ptrdiff_t>(most - 1);
+    std::ranges::nth_element(left, end);
+    last = *end;
+  }
+  Reply page = Reply::array({Reply::bulk(std::to_string(last + 1)), Reply::array()});
+  for (size_t i = 0; i < matches.items.size(); i += stride)
+    if (const uint64_t position = position_at(i); position >= cursor && position <= last)
+      for (size_t item = i; item < i + stride; ++item)
+        page.items[1].items.push_back(std::move(matches.items[item]));
+  return page;
+}
 
 Positions positions_between(int64_t first, int64_t last, size_t size) {
   const auto count = static_cast<int64_t>(size);

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -35,19 +36,21 @@ Reply store_result(KeyState& key, Collection result) {
   return Reply::count(count);
 }
 
-/// Makes HSCAN, SSCAN or ZSCAN of a function that lists what matches. The whole collection is one
-/// page, as a small one is in Redis.
+/// Returns the reply to HSCAN, SSCAN or ZSCAN. Each element has `stride` items in `matches`.
+Reply scan_page(Reply matches, size_t stride, uint64_t cursor, std::optional<int64_t> count);
+
+/// Makes HSCAN, SSCAN or ZSCAN of a function that lists what matches.
 template <typename Collection, Reply (*kList)(const Collection&, const Pattern&, bool with_values)>
 Reply scanning(KeyState& key, const Arguments& arguments) {
-  if (!parse_cursor(arguments[2])) return Reply::error("ERR invalid cursor");
+  const std::optional<uint64_t> cursor = parse_cursor(arguments[2]);
+  if (!cursor) return Reply::error("ERR invalid cursor");
   if (key.is_other_than<Collection>()) return wrong_type_error();
   ScanOptions options;
   if (key.exists())
     if (auto error = parse_scan_options(arguments, 3, false, &options)) return *error;
-  Reply page = Reply::array({Reply::bulk("0")});
-  page.items.push_back(
-      kList(key.read<Collection>(), Pattern(options.pattern), !options.without_values));
-  return page;
+  const bool with_values = !options.without_values && !std::is_same_v<Collection, Set>;
+  return scan_page(kList(key.read<Collection>(), Pattern(options.pattern), with_values),
+                   with_values ? 2 : 1, *cursor, options.count);
 }
 
 /// Returns the positions from `first` to `last` that exist. Negative ones count from the end.

@@ -82,7 +82,7 @@ std::optional<Reply> KeyListings::run(const Arguments& arguments, const Writes& 
                                             2 * listing->examined});
     return std::nullopt;
   }
-  const auto count = static_cast<size_t>(std::max(options.count, kScanPageKeysMin));
+  const auto count = static_cast<size_t>(std::max(options.count.value_or(0), kScanPageKeysMin));
   Reply page = Reply::array();
   const auto end = fill_page(*listing, from, lists_all ? SIZE_MAX : count, writes, &page);
   if (lists_all) return page;

@@ -64,7 +64,7 @@ void scan_page(const Walk& walk, const Arguments& arguments) {
   if (!request.to.empty() && request.from >= request.to)
     return walk.respond(Reply::array({Reply::bulk("0"), Reply::array()}));
   request.records_max = static_cast<uint32_t>(
-      std::clamp<int64_t>(options.count, kScanPageKeysMin, request.records_max));
+      std::clamp<int64_t>(options.count.value_or(0), kScanPageKeysMin, request.records_max));
   read_page(walk, std::move(request), [walk, options](const msg::ScanDone& page) {
     const std::string cursor =
         page.more ? walk.shared.queues.cursors().make(walk.keyspace, page.next) : "0";

@@ -188,6 +188,30 @@ TEST_F(FrameworkTest, AScriptListsKeysAndSeesItsOwnWrites) {
             "*2 0 *1 entry:set");
 }
 
+TEST_F(FrameworkTest, PagesOfACollectionHaveEachElementOnceWhileOthersAreRemoved) {
+  // A script cannot unpack more than about 8,000 values, so frameworks rely on COUNT.
+  const std::string drain =
+      "eval \"local cursor, pages, seen = '0', 0, 0 repeat "
+      "local page = redis.call(ARGV[1], KEYS[1], cursor, 'count', ARGV[2]) cursor, pages = "
+      "page[1], pages + 1 "
+      "for i = 1, #page[2], ARGV[4] do seen = seen + 1 "
+      "if seen % 2 == 0 then redis.call(ARGV[3], KEYS[1], page[2][i]) end end "
+      "until cursor == '0' return {pages, seen}\" 1 c ";
+  Random random(1);
+  for (int round = 0; round < 12; ++round) {
+    const uint64_t size = round == 0 ? 1000 : 1 + random.below(5000),
+                   count = round == 0 ? 10 : 1 + random.below(2000);
+    const bool is_set = round % 2 == 0;
+    run("del c");
+    run_long((is_set ? "sadd c" : "hset c") +
+             entry_names(static_cast<int>(size), is_set ? "" : " v"));
+    const uint64_t pages = 1 + (size - 1) / std::max<uint64_t>(count, 1000);
+    EXPECT_EQ(run(drain + (is_set ? "sscan " : "hscan ") + std::to_string(count) +
+                  (is_set ? " srem 1" : " hdel 2")),
+              "*2 :" + std::to_string(pages) + " :" + std::to_string(size));
+  }
+}
+
 TEST_F(FrameworkTest, AScriptsCursorIsValidInTheNextCall) {
   store_entries(2500);
   std::string cursor = "0";
