@@ -24,6 +24,8 @@ int main(int argc, char** argv) {
               {"--dc", "NAME", "add: list this data centre's coordinators first", &options.dc},
               {"--public-key", "KEY", "add: register the key of a file from new-client",
                &options.public_key},
+              {"--readmit", "", "with --public-key: add a key although it was revoked",
+               &options.readmits},
               {"--if-absent", "",
                "add: succeed, and print no file, if the client exists or its key was revoked",
                &options.if_absent},

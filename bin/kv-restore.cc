@@ -19,14 +19,23 @@ int main(int argc, char** argv) {
                &options.as_of},
               {"--prefix", "P", "with --from and --keyspace: restore only keys that begin with P",
                &options.prefix},
+              {"--key", "KEY", "with --from and --keyspace: restore only this key; may be repeated",
+               &options.keys},
               {"--exact", "",
                "with --from and --keyspace: also delete the keys that the backup lacks",
                &options.exact},
               {"--dry-run", "", "with --from: verify the backup, and only show the plan",
                &options.dry_run},
               {"--keep-existing", "", "restore only keys that are missing", &options.keep_existing},
+              {"--restore-settings", "",
+               "with --from: also give keyspaces that have keys the backup's settings",
+               &options.restores_settings},
+              {"--yes", "", "restore a whole backup over keyspaces that have keys, without asking",
+               &options.yes},
               {"--resume", "FILE", "save the position in FILE, and resume from it",
                &options.resume},
+              {"--keep-position", "", "keep the file of --resume when nothing is left to resume",
+               &options.keeps_position},
               {"--w", "N", "wait for N replicas instead of the keyspace's W", &options.w},
               {"--strict", "", "count only a key's own replicas, not fallbacks", &options.strict},
           },
@@ -39,7 +48,7 @@ int main(int argc, char** argv) {
                    {"zstd -dc users.zst | kv-restore --resume at",
                     "a restore that can be resumed"}},
       .notes =
-          "Exit: 0 restored, 1 the backup lacks a keyspace, 2 bad input, 3 unavailable, 4 "
+          "Exit: 0 restored, 1 the input is incomplete, 2 bad input, 3 unavailable, 4 "
           "unknown,\n"
           "6 damaged or truncated input, 7 denied or read-only, 8 a local failure.",
       .stray_hint = "the dump comes from stdin: kv-restore <FILE; a backup needs --from",

@@ -18,11 +18,15 @@ int main(int argc, char** argv) {
            {"--if-present", "", "exit 1 if the key does not exist", &options.if_present},
            {"--ttl", "DURATION",
             "let the new value expire after this time; used alone, it renews the current value",
-            &options.ttl},
+            &options.expiry.ttl},
+           {"--no-expiry", "", "let the value never expire; it may be used alone",
+            &options.expiry.never},
+           {"--allow-empty", "", "let CMD make an existing value empty", &options.allows_empty},
            {"--print", "", "print the value that was stored", &options.print}},
       .examples = {{"kv-update hits --add 1", "a counter"},
                    {"kv-update --ttl 1h session:7", "keep the value, and let it expire in an hour"},
-                   {"kv-update queue --with 'tail -n +2'", "remove the first line of a value"}},
+                   {"kv-update queue --allow-empty --with 'tail -n +2'",
+                    "remove the first line of a value"}},
       .notes =
           "--add and --with need a cp keyspace. CMD runs again if the key changes meanwhile.\n"
           "Exit: 0 stored, 1 no such key, 3 unavailable, 4 unknown, 5 others kept changing it,\n"

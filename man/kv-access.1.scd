@@ -43,7 +43,8 @@ as *kv-member*(1) does, and exit 4 if a coordinator that answers still lacks the
 has failed to fetch it for the patience, refuses all requests that are made with clients' keys. After a start or a pause, it first
 asks the other members whether its map is the newest.
 
-The cluster and its backups remember the last 1,024 revoked keys. For such a key, *add --public-key* warns, and readmits it. With *--if-absent* it warns, leaves the key out, and exits 0.
+The cluster and its backups remember the last 1,024 revoked keys. *add --public-key* refuses such a key, unless *--readmit* is given.
+With *--if-absent* it warns, leaves the key out, and exits 0.
 
 *list*, the default action, prints the clients with their public keys.
 
@@ -79,6 +80,9 @@ _ROLE_ is one of
 *--public-key* _KEY_
 	With *add*, register this key in place of a new one. Nothing is printed.
 
+*--readmit*
+	With *--public-key*, add the key although it was revoked, also with *--if-absent*.
+
 *--if-absent*
 	With *add*, succeed if the client exists with this role, these keyspaces and, if it is given, this key. Its file cannot be printed again, so a script that
 	runs twice should use *--public-key*, or append to the client's file with *>>*. If the client exists and the output is an empty file, as after *>*, the command fails.
@@ -101,7 +105,7 @@ _ROLE_ is one of
 	Done.
 
 *2*
-	Bad usage or settings; there is such a client already, or none of that name.
+	Bad usage or settings; there is such a client already, or none of that name; or the key was revoked.
 
 *3*
 	No coordinator answered, or no majority of the voters: nothing was changed.

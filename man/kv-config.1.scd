@@ -14,6 +14,9 @@ kv-config - show each setting, its value and where it came from
 a flag, a variable, _FILE_:_LINE_ or *default*, in that order of precedence. An unset setting has *-* as its value and source, and
 a secret key is shown as _(secret)_.
 
+As in other commands, the endpoints and the key in the file of *--config* override the variables (*kv.toml*(5)). To see what a
+daemon or gateway would use, name its file in *KV_CONFIG*.
+
 # OPTIONS
 
 *--json*

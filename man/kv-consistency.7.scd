@@ -230,7 +230,7 @@ future.
 In a cluster of three or more, a member's time is *disputed* after its start, until other members' clocks confirm or outvote it.
 Nothing expires there meanwhile, so a get in an ap keyspace may return a value past its ttl. Only these requests fail, with exit 3:
 
-- puts with a ttl, including the keyspace's default ttl;
+- puts of a value that expires, also by the keyspace's default ttl;
 - puts and deletes in lww keyspaces;
 - requests for a cp key whose value has a ttl, or gets one from an unfinished transaction.
 

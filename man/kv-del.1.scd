@@ -7,65 +7,66 @@ kv-del - delete keys
 # SYNOPSIS
 
 *kv-del* [options] _KEY_...++
-*kv-del* *--prefix* _P_ [*--yes*] [options]++
-*kv-del* [*-0* | *--tsv* | *--jsonl*] [options] *-*
+*kv-del* [options] *--prefix* _P_++
+*kv-del* [options] [*-0*|*--tsv*|*--jsonl*] *-*
 
 # DESCRIPTION
 
-*kv-del* deletes each _KEY_ in turn, or all keys with a prefix. Deleting a missing key is not an error.
+*kv-del* deletes each _KEY_ in turn. Without *--context*, it may also remove a concurrent put.
 
 ```
 $ kv-del greeting
-$ kv-del --prefix tmp:
+$ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del -0
 ```
 
-Without *--context*, a delete removes every value that the replicas report, so it may also remove a concurrent put.
+With *-* or a format option, it reads keys from stdin like a stream of *kv-put*(1), but applies them in any order. Without a format,
+each line is one literal key; lines that contain a tab or look like JSON records are rejected.
 
-## Keys from stdin
-
-With *-* or a format option, *kv-del* deletes the keys on stdin. Without a format, each line is one literal key.
-
-*kv-scan --keys* writes each of these formats. *Do not forget --keys*: with *-0*, each value would be read as another key to
-delete.
-
-The keys are processed as *Streams* in *kv-put*(1) describes, but two records with the same key may be applied in either order.
+; include key-input
 
 # OPTIONS
 
 *--prefix* _P_
-	Delete all keys that begin with _P_, which must not be empty. *kv-del* first counts them and asks for confirmation. The
-	delete is not atomic, even within a key group: a key that is written meanwhile may or may not be deleted. Memory is bounded.
-	After a failure or interruption, run the command again.
+	Count the keys that begin with a nonempty _P_, ask for confirmation, and delete them in bounded memory. This is not atomic:
+	keys written meanwhile may remain. After a failure, repeat the command.
 
 *--yes*
-	With *--prefix*: delete without counting or asking. This is required if there is no terminal.
+	With *--prefix*: do not count or ask. This is required without a terminal.
+
+*--dry-run*
+	With *--prefix*: only print how many keys would be deleted.
 
 *-0*, *--null*
-	Read NUL-terminated keys from stdin.
+	Read NUL-terminated keys. *Use kv-scan with --keys*, or each value is read as another key.
 
 *--jsonl*
-	Read JSON Lines from stdin. Each object has _key_ or _key\_b64_ (base64), and may have a _context_, which overrides
-	*--context*. Other fields are ignored, so the output of *kv-scan* and *kv-get* is valid input.
+	Read objects with _key_ or _key\_b64_. A _context_ overrides *--context*, but is ignored if its _source_ is another key,
+	keyspace or cluster. Other fields are ignored.
 
 *--tsv*
-	Read one key per line from stdin, escaped as *kv-scan --keys --tsv* writes it.
+	Read one escaped key per line.
 
 *--context* _FILE_
-	Delete only the values that were read when *kv-get --context-to* saved _FILE_. Values written since then remain, except in
-	a last-write-wins keyspace. In a linearizable keyspace, this is the same as *--if-context*.
+	Delete only the values that *kv-get --context-to* _FILE_ read. Later ones remain, except in an lww keyspace. In a cp keyspace,
+	this means *--if-context*.
 
 *--if-present*, *--if-absent*, *--if-context* _FILE_
-	Succeed only if the key exists, is absent, or has not changed since the context in _FILE_ was saved; otherwise exit 5. These
-	options need a linearizable keyspace. *--if-absent* never deletes a value.
+	In a cp keyspace: succeed only if the key exists, is absent, or is unchanged since _FILE_ was saved.
 
 ; include w
 
 ; include strict
 
 *--rejects* _FILE_
-	With keys from stdin or *--prefix*: write the failed keys to _FILE_, as *kv-put*(1) does. *kv-del --jsonl* can retry them.
+	With stdin or *--prefix*: save failed keys as *kv-put*(1) does. *kv-del --jsonl* retries them.
 
 ; include resume
+
+*--keep-position*
+	Keep the files of *--resume*.
+
+*--quiet*
+	Print only failures and warnings.
 
 ; include keyspace
 
@@ -80,33 +81,28 @@ The keys are processed as *Streams* in *kv-put*(1) describes, but two records wi
 
 ; include help
 
-# TEXT INPUT
-
-; include key-input
-
 # EXIT STATUS
 
 ; include exit-order
-With several keys, the code describes those that failed; the others are deleted.
+Keys that did not fail are deleted.
 
 *0*
 	The delete is on the disks of W replicas, or the key did not exist.
 
 *1*
-	You did not confirm *--prefix*, and nothing was deleted.
+	You declined, and nothing was deleted.
 
 *2*
-	Invalid usage, setting or input, no such keyspace, a limit exceeded, W above N, _local-quorum_ in a data centre without
-	replicas, or a damaged context.
+	The usage, a setting, the keyspace or the input is invalid, or a limit is exceeded.
 
 *3*
-	Unavailable: the key was not deleted. It is safe to retry.
+	Unavailable: the key was not deleted, or *--prefix* may have missed keys. Retrying is safe.
 
 *4*
-	Unknown outcome: too few replicas answered in time, and the key may have been deleted. Read it before you retry.
+	The key may have been deleted. Read it before retrying.
 
 *5*
-	The condition was not met, and the key is unchanged.
+	The condition failed, and the key is unchanged.
 
 ; include exit-corrupt
 	The key was not deleted.
@@ -115,21 +111,11 @@ With several keys, the code describes those that failed; the others are deleted.
 ; include exit-read-only
 
 *8*
-	A file could not be read or written.
+	A file operation failed.
 
 # ENVIRONMENT
 
 ; include client-environment
-
-# EXAMPLES
-
-Delete a range, the keys in a file, and a key with a NUL:
-
-```
-$ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del -0
-$ kv-del - <keys.txt
-$ printf '%s\\n' '{"key":"a\\u0000b"}' | kv-del --jsonl
-```
 
 # SEE ALSO
 

@@ -89,7 +89,7 @@ PUT and DELETE answer 204, with the new _Kv-Context_, and PUT with the new _ETag
 
 PUT stores the body unchanged, and ignores _Content-Type_. With curl, use *--data-binary*, because *-d* removes a file's
 newlines. A write with _Content-Encoding_, _Content-Range_ or _If-Unmodified-Since_ gets 400. *?ttl=*_DURATION_, such as _30m_,
-overrides the keyspace's time to live.
+overrides the keyspace's time to live. With *?no-expiry*, the value never expires. No request can have both.
 
 A write replaces the key's value, as a plain *kv-put*(1) does, unless it has one of these. They cannot be combined.
 
@@ -108,7 +108,8 @@ A write replaces the key's value, as a plain *kv-put*(1) does, unless it has one
 
 In a cp keyspace, a POST with *?add=*_N_ and no body atomically adds a decimal number such as _-5_ or _0.25_, as
 *kv-update --add* does. The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with
-_If-Match: \*_. A value that is not a number gets 400. The key keeps its expiry, unless *?ttl* gives a new one.
+_If-Match: \*_. A value that is not a number gets 400. The key keeps its expiry, or its lack of one, unless *?ttl* sets
+another or *?no-expiry* removes it.
 
 A gateway stores concurrent additions to one key together, without conflicts. kv-http never repeats an addition that ends with
 504.
@@ -119,9 +120,16 @@ A POST without a key stores a body of JSON Lines, as *kv-put --jsonl* does. Each
 lines are written in order. Nothing is stored before the whole body has arrived. If the client disconnects after that, any line
 may be stored.
 
-*?ttl*, *?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. *?keep-expiry* stores each
-line's _expiry_; without it, _Kv-Warning_ says that the expiry was dropped. _Kv-Stored_ and _Kv-Rejected_ count the lines, and
-the status is one of these:
+A value keeps its line's _expiry_, which is a time with a zone, such as _2027-01-31T13:00:00+01:00_. A line whose expiry had passed
+when the load began is rejected. *?ttl* or a line's _ttl_ replaces the expiry, and *?no-expiry* overrides both fields. With
+*?keep-expiry*, which excludes *?no-expiry*, the _expiry_ always applies: it overrides *?ttl*, it may have passed, and null means
+never.
+
+A line's _context_ is ignored if its _source_ names another key, keyspace or cluster. The key's lines then together replace its
+values.
+
+*?w*, *?strict*, *?sibling*, _If-Match: \*_ and _If-None-Match: \*_ apply to every line. _Kv-Stored_ and _Kv-Rejected_ count the
+lines, and the status is one of these:
 
 *204*
 	All lines were stored.
@@ -136,24 +144,26 @@ the status is one of these:
 	Some lines could not be stored, or their outcome is unknown. The others were stored.
 
 The body has the rejected lines as *kv-put --rejects* writes them, and _reason_ begins with _unknown_ if a line may have been
-stored. Post that body to retry them, in parts if it is too large; a retried line overwrites any later line of its key. Correct a
+stored. Post that body to retry them, in parts if it is too large; a line is left out if a later one has replaced its key. Correct a
 malformed line in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines are
 rejected without being sent. An error of the whole request, such as an empty body, is reported as for a PUT.
 
 # TRANSACTIONS
 
 In a cp keyspace, a POST with *?txn* runs a body of up to 6 MiB as *kv-txn --jsonl* does. *?ttl* applies to values
-that have none of their own. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
+that have no _ttl_ or _expiry_ of their own, and *?no-expiry* to all values. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
 forget *?txn*, the request is a bulk load, which rejects lines with _if\_absent_, _if\_present_ or _if\_value_.
 
-The status is 204, or 200 with a line for each key that was read. After 412, the body names the key whose condition failed. After
+The status is 204, or 200 with a line for each key that was read. The line has _key_, _value_, _context_, _source_ and, if the
+value expires, _expiry_. After 412, the body names the key whose condition failed. After
 504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored.
 
 # SCANS
 
 A GET without a key streams the keyspace in key order, as *kv-scan --jsonl* does. The parameters *?prefix=*_P_, *?from=*_A_,
 *?to=*_B_, *?limit=*_N_, *?reverse*, *?keys*, *?expiry* and *?siblings* work like the options of *kv-scan*(1). Without
-*?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number.
+*?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
+expires has its _expiry_, also without *?expiry*.
 
 If a scan fails after status 200 was sent, kv-http writes a last line, and closes the connection without the final chunk:
 
@@ -170,7 +180,7 @@ there instead, and a retry gets the header. *?strict* rules such replicas out.
 # WATCHES
 
 With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1). It takes *?keys*, *?warnings* and, for a
-keyspace, *?prefix*, *?from* and *?to*. With curl, use *-N* to see each line at once.
+keyspace, *?prefix*, *?from* and *?to*. Every watch also reports the keys that expire. With curl, use *-N* to see each line at once.
 
 If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.
@@ -402,9 +412,9 @@ $ curl -X PUT -H 'If-None-Match: *' --data-binary alice \\
 Copying a range of keys with their expiry:
 
 ```
-$ curl -f 'localhost:7080/v1/default/?prefix=greet&expiry' >keys.jsonl
+$ curl -f 'localhost:7080/v1/default/?prefix=greet' >keys.jsonl
 $ curl --fail-with-body --data-binary @keys.jsonl \\
-    'localhost:7080/v1/accounts/?keep-expiry' >rejects.jsonl
+    localhost:7080/v1/accounts/ >rejects.jsonl
 ```
 
 # SEE ALSO

@@ -177,7 +177,8 @@ _sensor7/2027-01/31T12:00_, each month of each sensor is a group.
 	although both were acknowledged.
 
 *--ttl* _DURATION_
-	*create*, *alter*: make values expire after this time, unless a put gives another one. With _0s_, they do not expire.
+	*create*, *alter*: make values expire after this time, unless a put sets another or none (*kv-put --no-expiry*). With _0s_,
+	they do not expire. A value without an expiry stays without one when it is edited (*kv-update*(1)).
 
 *--bytes-max* _SIZE_
 	*create*, *alter*: limit the size of the keyspace, as in _10GiB_. _0_ removes the limit. See *SIZE LIMITS*.

@@ -10,83 +10,72 @@ kv-lock - run a command while holding a lock of the whole cluster
 
 # DESCRIPTION
 
-*kv-lock* is *flock*(1) for a cluster. It waits for the lock named _KEY_, runs _COMMAND_, releases the lock, and exits with the
-command's exit code. It renews the lock meanwhile, so the command may outlast *--ttl*. Two commands under one lock do not overlap,
-with the exceptions in *LIMITS*.
+*kv-lock* waits for the lock _KEY_, runs _COMMAND_ while renewing the lock, and releases it. Commands under one lock do not
+overlap, except as *LIMITS* describes.
 
-The lock is a key of up to 1,018 bytes in a cp keyspace, and needs the role _write_ (*kv-access*(1)). *kv-get* _KEY_ shows the
-holder's host and process. The key expires unless it is renewed, which frees the lock of a holder that has died.
+The lock is an expiring key of up to 1,018 bytes in a cp keyspace, and needs the role _write_. *kv-get* _KEY_ shows the holder's
+host and process.
 
-By default, *kv-lock* waits without a time limit, also while the cluster is unavailable. Waiters take turns, roughly in order of
-arrival. The next one keeps a claim in the key _KEY_*:waiter*, which expires within three seconds if that waiter is killed.
-*--nonblock* and the last attempt of *--wait* ignore the claim.
+By default, *kv-lock* waits indefinitely, even through outages. Waiters take turns, roughly in order of arrival. The next one
+keeps a claim in _KEY_*:waiter*, which expires within three seconds if it is killed. *--nonblock* and the last attempt of *--wait*
+ignore the claim.
 
 ## The command
 
-_COMMAND_ runs without a shell, with the stdin, stdout and stderr of *kv-lock*. The lock is held until the command and its
-descendants have ended, including those in the background, but not those that have started their own session.
+_COMMAND_ runs without a shell, and inherits stdin, stdout and stderr. The lock is held until it and its descendants have ended,
+except those in other sessions.
 
-*kv-lock* forwards SIGHUP, SIGINT, SIGQUIT and SIGTERM to the command and its descendants, except detached daemons. It forwards
-SIGUSR1, SIGUSR2 and SIGALRM to the command alone. If the command dies of SIGHUP, or fails after SIGINT, SIGQUIT or SIGTERM,
-descendants in other sessions that got the signal are killed before the lock is released.
+SIGHUP, SIGINT, SIGQUIT and SIGTERM are forwarded to the command and its descendants, except detached daemons. SIGUSR1, SIGUSR2
+and SIGALRM go to the command alone. If it dies of SIGHUP, or fails after SIGINT, SIGQUIT or SIGTERM, signalled descendants in
+other sessions are killed before the release.
 
-Without a controlling terminal, the command has its own process group. On a terminal it is part of the shell's job:
-
-- It can prompt, also within a pipeline.
-- If it fails after Ctrl-C, *kv-lock* releases the lock and ends by SIGINT, so that a surrounding script stops, too. If only
-  background children are left, a second Ctrl-C sends them SIGTERM.
-- Ctrl-Z suspends the job, but the lock is still renewed. SIGSTOP, which some editors send, also stops the renewals.
+Without a terminal, the command has its own process group. On a terminal it can prompt, even within a pipeline. If it fails after
+Ctrl-C, *kv-lock* releases the lock and ends by SIGINT. A second Ctrl-C sends SIGTERM to remaining background children. Renewals
+continue after Ctrl-Z, but not after SIGSTOP, which some editors send.
 
 ## When the lock cannot be renewed
 
-*kv-lock* renews the lock after each fifth of the ttl, and retries after a failure. If no renewal succeeds, it stops the command
-and all its descendants, also those in other sessions, before the lock can expire, and exits 124. With the default ttl, they get
-SIGTERM 23 seconds after the last successful renewal was sent, and SIGKILL after 28 seconds. A second process, _lock-guard_,
-sends these signals, so they arrive in time even if *kv-lock* alone is paused.
+If no renewal succeeds, the command and all its descendants are stopped before the lock can expire, even if *kv-lock* alone is
+paused. With the default ttl, they get SIGTERM 23 seconds after the last successful renewal was sent, and SIGKILL after 28.
 
-They get SIGTERM at once, and SIGKILL within a second, if *kv-lock* is killed, or if a renewal finds that the key was deleted or
-has another holder. Descendants in other sessions get SIGKILL as soon as the others have ended.
+They get SIGTERM at once, and SIGKILL within a second, if *kv-lock* is killed, or a renewal finds the key deleted or taken.
+Descendants in other sessions get SIGKILL once the others have ended.
 
 ## The fence
 
-The command finds a 64-bit number in *KV_LOCK_FENCE* that exceeds that of every earlier holder of this lock. Send it with each
-request to the protected resource. If the resource refuses numbers below the highest that it has seen, a former holder cannot
-overwrite its successor's work.
+*KV_LOCK_FENCE* holds a 64-bit number that exceeds that of every earlier holder. Send it with each request to the protected
+resource. If that refuses numbers below the highest it has seen, a former holder cannot overwrite its successor's work.
 
-The last fence is stored in the key _KEY_*:fence*, which never expires. The next is that number plus one, or the cluster's time
-in microseconds since 1970, whichever is higher. So fences keep rising even if you delete that key, empty the keyspace, or
-restore a backup into any cluster. In those cases, the cluster's time must be later than at every earlier grant.
+The last fence is stored in _KEY_*:fence*, which never expires. Fences keep rising even if you delete that key, empty the
+keyspace, or restore a backup into any cluster, provided that the cluster's time is later than at every earlier grant.
 
 # OPTIONS
 
 *--ttl* _DURATION_
-	The lock expires this long after its last renewal. A longer ttl lets the command survive a longer outage, but a dead holder
-	then blocks others for longer. The minimum is _2s_. Default: _30s_.
+	The lock expires this long after its last renewal. A longer ttl survives longer outages, but frees a dead holder's lock later.
+	Minimum: _2s_. Default: _30s_.
 
 *--wait* _DURATION_
-	Wait at most this long for the lock. A cluster that does not answer gets at least three seconds, and the requests that take a
-	free lock get their usual timeout.
+	Wait at most this long. An unresponsive cluster gets at least three seconds, and taking a free lock gets the usual timeout.
 
 *-n*, *--nonblock*
-	Try only once. If the lock is held, name the holder on stderr and exit 123. This cannot be combined with *--wait*.
+	Try only once, and name any holder on stderr. This excludes *--wait*.
 
 *-E*, *--conflict-exit-code* _N_
-	Exit with _N_, from 0 to 255, in place of 123.
+	Exit with _N_ (0 to 255) instead of 123.
 
 *--hold* _DURATION_
-	If the command exits 0, exit at once, but leave the lock taken for at least this time. With *--nonblock*, a job then runs
-	once, although several hosts start it at different times. *kv-del* _KEY_ ends a hold.
+	If the command exits 0, exit at once, but leave the lock taken for at least this time. *kv-del* _KEY_ ends a hold.
 
 *--quiet*
-	Report only failures, and not that *kv-lock* is waiting or that another holder has the lock.
+	Report only failures, and not that the lock is held.
 
 ; include keyspace
-	It must be a cp keyspace.
 
 ; include endpoint
 
 ; include timeout
-	Requests about the lock get at most a fifth of the ttl, or one second if that is longer.
+	Requests get at most a fifth of the ttl, or one second if that is longer.
 
 ; include config
 
@@ -94,59 +83,57 @@ restore a backup into any cluster. In those cases, the cluster's time must be la
 
 # EXIT STATUS
 
-*kv-lock* exits with the code of _COMMAND_, or with 128 plus the number of the signal that ended it. If it cannot release or hold
-the lock afterwards, it only warns, and the lock expires. Its own failures have these codes, and not those of *kv*(7):
+*kv-lock* exits with the code of _COMMAND_, or 128 plus its fatal signal's number. A failed release or hold only causes a
+warning, and the lock expires. Its own codes are:
 
 *123*
-	Another holder has the lock, and *--nonblock* was given or the time of *--wait* is over. The command was not run.
+	The lock is held, with *--nonblock* or after *--wait*. The command was not run.
 
 *124*
 	The lock could not be renewed, and the command was stopped. Its work may be incomplete.
 
 *125*
-	*kv-lock* failed, and the command was not run. The causes include bad usage, a keyspace that is missing, not cp or at its size
-	limit, denied access, and a cluster that was unavailable at the last attempt.
+	The command was not run, for example because of bad usage, an unsuitable or full keyspace, denied access, or an unavailable
+	cluster.
 
 *126*
-	_COMMAND_ was found, but could not be run.
+	_COMMAND_ could not be run.
 
 *127*
 	_COMMAND_ was not found.
 
 # LIMITS
 
-- A holder that is paused past its ttl, as when its machine or container is suspended, can overlap with the next one. The fence
-  exposes this case.
-- *kv-lock* cannot stop work that another service has started for the command, such as a container. Unless it runs as root, it
-  cannot stop another user's processes; it waits for those in its own session, and names the others on stderr.
-- If both *kv-lock* and its guard get SIGKILL, as from *pkill -9 -f*, the command is killed, but its children keep running.
-- If you delete a lock's key, a waiter can take the lock before the holder's next renewal notices the loss.
-- The lock depends on the cluster's time, and on a majority of the replicas of both its key and its fence. See LIMITS in
-  *kv-consistency*(7).
+- A holder whose machine or container is suspended past the ttl can overlap with the next one. The fence exposes this.
+- *kv-lock* cannot stop work that another service has started, such as a container. Only root can stop another user's processes;
+  otherwise it waits for those in its session, and names the rest on stderr.
+- If both *kv-lock* and its helper _lock-guard_ get SIGKILL, the command is killed, but its children keep running.
+- If you delete a lock's key, a waiter can take it before the holder notices. The holder renews after each fifth of the ttl.
+- The lock needs the cluster's time, and a majority of the replicas of both its key and its fence (*kv-consistency*(7), LIMITS).
 
 # ENVIRONMENT
 
 *KV_LOCK_FENCE*
-	It is set for the command. See *The fence*.
+	It is set for the command.
 
 ; include client-environment
 
 # EXAMPLES
 
-Create the keyspace, and deploy from one host at a time:
+Deploy from one host at a time:
 
 ```
 $ kv-keyspace create locks --kind cp
 $ kv-lock --keyspace locks --wait 10m deploy -- ./deploy production
 ```
 
-Run a job once a night, from the same crontab on every host. Cron has no *KV_ENDPOINT*, so the settings come from a client's file:
+Run a job once a night, from every host's crontab:
 
 ```
 0 2 * * * kv-lock --config /etc/report/kv.toml --keyspace locks -n -E 0 --quiet --hold 1h report -- make-report
 ```
 
-Use a shell to pass the fence as an argument:
+Pass the fence as an argument:
 
 ```
 $ kv-lock --keyspace locks index -- sh -c './publish --fence "$KV_LOCK_FENCE"'

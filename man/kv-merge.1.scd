@@ -10,25 +10,33 @@ kv-merge - merge the siblings of a key with a Unix filter
 
 # DESCRIPTION
 
-*kv-merge* passes a key's concurrent values, its *siblings*, to the shell command _CMD_, and replaces exactly those with its
-output, byte for byte, even if that is empty. _CMD_ does not run if the key has only one value, or if all are equal;
-the latter are replaced by one.
+*kv-merge* passes a key's concurrent values (*siblings*) to _CMD_, and replaces exactly those with its output, byte for byte:
 
-_CMD_ reads the values from stdin. A missing final newline is added to each, so that filters such as *jq -s* and *sort -u* can tell
-them apart. Use *--files* for binary values.
+```
+$ kv-merge cart:7 --with 'jq -s "add | unique"'
+```
 
-If another client writes the key meanwhile, *kv-merge* merges again, up to ten times in all. _CMD_ should therefore give the same
-result whether it merges values in steps or all at once.
+If there is only one distinct value, it is kept without running _CMD_. After a concurrent write, *kv-merge* merges again, so _CMD_ should give
+the same result in steps as at once.
 
-The merged value gets the siblings' latest expiry time, or none if one of them has none.
+The result gets the siblings' latest expiry, or none if any sibling has none.
 
 # OPTIONS
 
 *--with* _CMD_
-	Run this filter with *sh*(1). Its stderr is passed through.
+	Run this shell command with the values on stdin. A missing final newline is added to each.
 
 *--files*
-	Pass the values as temporary files, named in *"$@"*, and leave stdin empty. The files are removed when _CMD_ exits.
+	Pass the values unchanged as temporary files, named in *"$@"*, instead of on stdin.
+
+*--allow-empty*
+	Accept empty output from _CMD_.
+
+*--ttl* _DURATION_
+	Expire the result after this time.
+
+*--no-expiry*
+	Never expire the result.
 
 ; include r
 
@@ -41,7 +49,7 @@ The merged value gets the siblings' latest expiry time, or none if one of them h
 ; include endpoint
 
 ; include timeout
-	The timeout applies to each get and put separately.
+	The limit applies to each get and put.
 
 ; include config
 
@@ -52,29 +60,29 @@ The merged value gets the siblings' latest expiry time, or none if one of them h
 # EXIT STATUS
 
 *0*
-	The siblings were merged, or the key had only one value.
+	The key has one value.
 
 *1*
 	The key does not exist.
 
 *2*
-	The usage or a setting is invalid, the keyspace does not exist, R or W exceeds N, or the output of _CMD_ is too large.
+	The usage, a setting or the keyspace is invalid, or the output is empty or too large.
 
 *3*
 	Unavailable: the last merge was not stored. Retry.
 
 *4*
-	Unknown: the merged value may have been stored. It is safe to retry.
+	The result may have been stored. Retrying is safe.
 
 *5*
-	The key still has siblings after ten merges, because other clients keep writing it.
+	The key still has siblings after ten merges.
 
 ; include exit-corrupt
 
 ; include exit-denied
 
 *8*
-	_CMD_ failed or was killed, or the temporary files could not be written. That merge was not stored.
+	_CMD_ or a file operation failed. That merge was not stored.
 
 # ENVIRONMENT
 
@@ -85,22 +93,10 @@ The merged value gets the siblings' latest expiry time, or none if one of them h
 
 # EXAMPLES
 
-Merge JSON arrays:
-
-```
-$ kv-merge cart:7 --with 'jq -s "add | unique"'
-```
-
 Keep the largest binary value:
 
 ```
 $ kv-merge photo:7 --files --with 'cat "$(ls -S "$@" | head -n 1)"'
-```
-
-Merge every key that has siblings:
-
-```
-$ kv-scan --jsonl --siblings | jq -r .key | uniq -d | while read -r key; do kv-merge "$key" --with 'sort -u'; done
 ```
 
 # SEE ALSO

@@ -245,7 +245,8 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                   made_over list of putid, expires_at time, traced u64, takes_word bool,
                   made_in list of ballot, has_all_rounds bool, queued duration,
                   timeout duration, fallback_until duration, fallback_clock u64,
-                  extension duration, follows_extension bool, restores bool}
+                  extension duration, follows_extension bool, restores bool,
+                  never_expires bool, earlier_expiry time}
 17 PutDone      id u64, answer, detail text, epoch u64, slots u8, hints u8,
                 needed u8, context context {, made_over list of putid, made_in list of ballot,
                 from_rounds bool, records list of [key bytes, record record, round u64],
@@ -299,6 +300,8 @@ coordinators set _handed\_on_. _mode_ selects the siblings to replace:
 - 2: none.
 
 The value expires _ttl_ after it is minted; 0 selects the keyspace's ttl, if any. A nonzero _expires\_at_ overrides _ttl_.
+With _never\_expires_, the value never expires, whatever the other fields and the keyspace say. A nonzero _earlier\_expiry_ is the
+expiry of the value that the put edits. It applies only if _ttl_ and _expires\_at_ are 0, and the keyspace has no ttl.
 _restores_ marks a sibling from a backup, for which the higher limit on siblings applies (*LIMITS*).
 
 In *PutDone*, _slots_ is the number of replicas that have the value on disk, and _needed_ is W. _hints_ is the number of fallbacks
@@ -333,12 +336,14 @@ _has\_all\_rounds_. The coordinator can then determine the outcome.
                 {, queued duration, holds bool, continues putid, is_batch bool}
 
 txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
-          condition u8, version putid, expected bytes]
+          condition u8, version putid, expected bytes
+          {, never_expires bool, earlier_expiry time}]
 ```
 
 In a cp keyspace, *ClientTxn* checks all conditions and performs all actions atomically. _action_ is 0 to read the key, 1 only to check it, 2 to put
 _value_, and 3 to delete it. _condition_ is as above, or 4 if the value must equal _expected_. _put_ becomes the version of each
-changed key; it must be new, and its first half must not be 0. Send unused fields as 0, empty bytes or [0, 0]. This message moves
+changed key; it must be new, and its first half must not be 0. The expiry fields are as in *ClientPut*.
+Send unused fields as 0, empty bytes or [0, 0]. This message moves
 5 from _ann_ to a new key:
 
 ```
@@ -410,6 +415,7 @@ For the guarantee of *kv-watch*(1), the client must follow these rules:
 - If _lost_ is not empty, as in the first response, it says why changes may be missing. Discard all state, list the keys again,
   and get each. Repeat any get or page whose _epoch_ is lower than that response's.
 - Otherwise, get each key in the response's _keys_.
+- Get a key again when its value expires, because no poll need report that.
 - Use only gets that began after the poll's response, and keep at most one in flight for each key.
 
 If _shortage_ is not empty, too few members have answered this poll, so there may be changes that the coordinator cannot see

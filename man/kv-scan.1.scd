@@ -10,7 +10,7 @@ kv-scan - print keys and values in key order
 
 # DESCRIPTION
 
-*kv-scan* prints the keys and values of a keyspace, or of a range in it, sorted by the bytes of the keys:
+*kv-scan* prints the keys and values of a keyspace or range, sorted by the bytes of the keys, in bounded memory:
 
 ```
 $ kv-scan --prefix user: --limit 2
@@ -18,22 +18,19 @@ user:1  Ada
 user:2  Grace
 ```
 
-The default format is *--tsv*, and *kv-put*(1) can read all *FORMATS*. Records are fetched in pages, so memory is bounded.
+A scan is not a snapshot: it may or may not show concurrent changes. It includes every key that exists for the whole scan, or
+exits 3. If a partition has only replicas that have lost data or are unconfirmed after a restart, a sloppy scan prints what they
+have before it exits 3; *--strict* fails at once.
 
-A scan is not a snapshot: it may or may not show concurrent writes and deletes. It does include every key that exists for the
-whole scan. For that it needs one replica of each partition that has lost no data. Otherwise it exits 3, or warns as follows.
-
-As a last resort, a sloppy scan reads from restarted members that the voters have not yet confirmed, and from partitions whose
-replicas have all lost data. It then warns that keys may be missing or old; the exit code does not change. With *--strict* it
-fails instead.
+Each page of an ordered scan searches every partition, unless the range lies within one key group (*kv-keyspace*(1)). With
+*--group-by /*, *--prefix ann/* is within one group, but *--prefix ann* is not. A scan also reads deleted keys until they are
+purged; the reader of a queue can skip them with *--from*.
 
 ## Incomplete output
 
-A value is not printed if the format cannot represent it (exit 2), or if the key has siblings and *--siblings* is not given
-(exit 5). The first ten such keys are named on stderr. If a page cannot be read, the scan fails after the records before it.
-
-A pipeline returns only its last command's exit code, so the output also marks what is missing. *kv-put*, *kv-del* and *kv-get*
-exit 2 if a key or value that they need has such a mark. *--keys* without a format has no marks.
+A value is left out if the format cannot represent it, or if it has siblings and *--siblings* is not given. Stderr names the first
+ten such keys. The output marks what is missing, except with *--keys* and no format. *kv-put*, *kv-del* and *kv-get* exit 2 if
+something that they need is marked.
 
 [[ *Format*
 :[ *Missing value*
@@ -51,24 +48,13 @@ exit 2 if a key or value that they need has such a mark. *--keys* without a form
 :  the key is omitted
 :  a single NUL
 
-## Which partitions a scan reads
-
-Each page of an ordered scan searches every partition, which costs more as their number grows. These scans do not:
-
-- A range within one key group (*kv-keyspace*(1)) is read from one partition. With *--group-by /*, that holds for
-  *--prefix ann/* and *--from ann/2026 --to ann/2027*, but not for *--prefix ann*, which also matches _anna/1_.
-- *--unordered*, *--segment* and *--count* read partition by partition.
-
-A scan also reads deleted keys until they are purged, which happens soon if scans keep passing many (*kv-consistency*(7)). The reader of
-a queue can skip them with *--from*.
-
 # OPTIONS
 
 *--prefix* _P_
-	Print only keys that begin with _P_. A key must also satisfy any *--from* and *--to*.
+	Print only keys that begin with _P_.
 
 *--from* _A_, *--to* _B_
-	Print only keys from _A_ (inclusive) to _B_ (exclusive). Either bound may be left out.
+	Print only keys from _A_ (inclusive) to _B_ (exclusive). Either bound can be used alone, or with *--prefix*.
 
 *--limit* _N_
 	Print at most _N_ keys.
@@ -77,52 +63,44 @@ a queue can skip them with *--from*.
 	Print in descending order. *--from* is still the lower bound.
 
 *--unordered*
-	Print the keys in no particular order, which is faster for a large range. With *--limit*, it is undefined which keys are
-	printed. This option excludes *--reverse*.
+	Read partition by partition, which is faster for a large range. With *--limit*, any keys may be chosen.
 
 *--segment* _I_/_N_
-	Read only part _I_ of _N_, so that _N_ processes can share a scan. _I_ is from 1 to _N_, and _N_ is at most 65,536. This
-	implies *--unordered*. Each key is in exactly one part. Parts consist of whole partitions, so a key group is never divided,
-	and a part may be empty.
+	Read only part _I_ (from 1) of _N_ (at most 65,536), unordered. Each key is in exactly one part, and a key group is never
+	divided. A part may be empty.
 
 *--keys*
 	Print only the keys. Without a format, each line is one literal key, and a key is skipped (exit 2) if it contains a newline,
-	ends in a carriage return, or begins with a byte-order mark. *--tsv* and *--jsonl* can represent any key.
+	ends in a carriage return, or begins with a byte-order mark.
 
 *--count*
-	Print only the number of keys. Nothing is printed if a page cannot be read.
+	Print only the number of keys, or nothing if the scan fails.
 
 *--meta*
-	Print metadata instead of values, in five tab-separated columns:
+	Print five tab-separated columns, or JSON fields, instead of values. Times are in UTC and sort as text.
 
 	- _key_, escaped as in *--tsv*
 	- _size_ of all siblings together, in bytes
-	- _expiry_ of the last sibling to expire, or *-* for never
+	- _expiry_ of the last sibling to expire; *-* or null means never
 	- _timestamp_ of the newest sibling
-	- _siblings_: the number of concurrent values, including equal ones, which other output shows as one
-
-	Times are in UTC and sort as text. With *--jsonl*, these are the field names, and _expiry_ is null for never.
+	- _siblings_, the number of concurrent values, including equal ones
 
 *--expiry*
-	With *--jsonl*: add _expiry_ (or null), _timestamp_ and _size_ to each value's line.
+	With *--jsonl*: add _timestamp_ and _size_, and a null _expiry_ for values that never expire.
 
 *--siblings*
 	With *--jsonl*: print one line per sibling, with its _dot_ and the _context_ that covers all siblings. *kv-put --jsonl*
-	stores these lines as siblings again.
+	stores them as siblings again.
 
-*-0*, *--null*, *--tsv*, *--jsonl*
-	Print in one of these *FORMATS*. With *--keys*, *-0* prints _KEY_ NUL.
-
-*--csv*
-	Print _KEY_,_VALUE_ for spreadsheets. See *FORMATS*. This option cannot be combined with *--meta*.
+*-0*, *--null*, *--tsv*, *--jsonl*, *--csv*
+	Print in one of these *FORMATS*, which *kv-put*(1) can read. The default is *--tsv*.
 
 *--header*
-	With *--csv*: begin with a row that names the columns.
+	With *--csv*: begin with the columns' names.
 
 *--column* _NAME_
-	With *--csv*: read each value as a JSON object, and print its field _NAME_ instead of the whole value. The option may be
-	repeated, and implies *--header*. A missing or null field gives an empty cell. A value that is not a JSON object is
-	refused (exit 2).
+	With *--csv*: print this field of each value, which must be a JSON object. A missing or null field gives an empty cell. The
+	option may be repeated, and implies *--header*.
 
 ; include r
 
@@ -146,11 +124,9 @@ a queue can skip them with *--from*.
 ; include formats
 
 *--csv*
-	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. Cells are quoted where *kv-put --csv* needs that
-	to read them back unchanged.
-
-	To prevent formulas in a spreadsheet, a cell that begins with =, +, -, @, a tab or a carriage return gets an apostrophe in
-	front, unless it is a plain negative number. Only *kv-put --csv* removes the apostrophe.
+	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. To prevent formulas, a cell that begins with
+	=, +, -, @, a tab or a carriage return gets a leading apostrophe, unless it is a plain negative number. *kv-put --csv* reads
+	every cell back unchanged.
 
 # EXIT STATUS
 
@@ -160,11 +136,10 @@ a queue can skip them with *--from*.
 	All records were printed.
 
 *2*
-	Invalid usage or setting, no such keyspace, R above N, _local-quorum_ in a data centre without replicas, or a record that the
-	format cannot represent.
+	The usage, a setting or the keyspace is invalid, or the format cannot represent a record.
 
 *3*
-	Unavailable: too few replicas of a partition answered in time, or the keyspace was emptied or recreated.
+	Keys may be missing or old: too few complete replicas answered in time, or the keyspace was emptied or recreated.
 
 *5*
 	A key has siblings, and *--siblings* was not given.
@@ -182,22 +157,17 @@ a queue can skip them with *--from*.
 
 # EXAMPLES
 
-Export two fields of each user to a spreadsheet:
+Export two fields to a spreadsheet:
 
 ```
 $ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 
-Copy a keyspace with its expiry times, which are lost without the two expiry options:
+Copy a keyspace with its expiry times. Values without one get the target's time to live, if any, unless you add *--expiry* and
+*kv-put --keep-expiry*.
 
 ```
-$ kv-scan --jsonl --expiry | kv-put --jsonl --keep-expiry --keyspace copy
-```
-
-Export a keyspace with four processes:
-
-```
-$ seq 4 | xargs -P 4 -I % sh -c 'kv-scan --segment %/4 --jsonl >part%.jsonl'
+$ kv-scan --jsonl | kv-put --jsonl --keyspace copy
 ```
 
 Delete the values over a megabyte that were written before October 2026:
@@ -206,7 +176,8 @@ Delete the values over a megabyte that were written before October 2026:
 $ kv-scan --meta | awk -F '\\t' '$4 < "2026-10" && $2 > 1e6 { print $1 }' | kv-del --tsv
 ```
 
-Rename a prefix, including siblings. Without *pipefail*, a failure of *jq* would go unnoticed.
+Rename a prefix of UTF-8 keys, replacing any values under the new names. A value that is written meanwhile remains under its old
+key.
 
 ```
 $ set -o pipefail
@@ -214,10 +185,6 @@ $ kv-scan --prefix old: --jsonl --siblings >old.jsonl &&
     jq -c '.key |= sub("^old:"; "new:")' old.jsonl | kv-put --jsonl &&
     kv-del --jsonl <old.jsonl
 ```
-
-The delete uses the scanned contexts, so a value that is written meanwhile remains under its old key. The new keys must be
-unused, or their existing values become siblings. Expiry times are not copied. A key that is not UTF-8 must be renamed in
-_key\_b64_.
 
 # SEE ALSO
 

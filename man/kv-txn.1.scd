@@ -11,85 +11,74 @@ kv-txn - change several keys together, or none of them
 
 # DESCRIPTION
 
-*kv-txn* reads, checks and changes several keys of one keyspace in one step. No get or other transaction sees only some of its
-changes. *kv-consistency*(7), TRANSACTIONS, states the exact guarantee. The keyspace must be of the kind cp:
+*kv-txn* reads, checks and changes several keys of a cp keyspace in one step. No get or other transaction sees only some of its
+changes (*kv-consistency*(7)).
 
 ```
-$ kv-keyspace create bank --kind cp
-$ export KV_KEYSPACE=bank
-$ kv-put ann 100 && kv-put bob 100
 $ kv-txn ann bob --with 'jq ".ann |= tonumber - 5 | .bob |= tonumber + 5"'
-$ kv-get --snapshot ann bob
-ann	95
-bob	105
 ```
-
-A transaction has up to 1,024 keys. It can send 4 MiB of keys and values, including the expected ones, and read 4 MiB. If four
-times _value\_bytes\_max_ is more, that applies, up to 68 MiB. The input has at most 28 MiB.
-
-The present values of its keys may have at most 32 MiB together, or twice the limit above if that is more. That includes the values
-that it only replaces or deletes, because a lock rewrites them. A larger transaction changes nothing, and exits 2.
 
 # FILTERS
 
-With *--with*, *kv-txn* reads the keys as of one moment, and runs _CMD_ with *sh*(1). Its stdin is one JSON object with each
-key's value as a string, or null for a missing key. Keys and values must be UTF-8.
+With *--with*, _CMD_ reads a snapshot of the keys as one JSON object of strings, with null for a missing key. Keys and values must be UTF-8. It
+prints an object with the same keys: a string is stored as text, null deletes, and anything else is stored as compact JSON.
 
-The filter prints an object with exactly the same keys. A string is stored as its text, null deletes the key, and any other
-value is stored as compact JSON. An unchanged key is not written, and keeps its context and expiry. A changed one gets *--ttl*,
-or else the keyspace's time to live.
+An unchanged key is not written. A changed one keeps its expiry, or lack of one, but a keyspace's time to live restarts for a new
+or expiring value.
 
-No key is locked while the filter runs. If one has changed meanwhile, *kv-txn* stores nothing and starts again, until
-*--timeout* is over. A filter that changes nothing is not run again.
+No key is locked while _CMD_ runs. After a conflict, *kv-txn* starts again until *--timeout*, unless _CMD_ changed nothing.
 
 # LINES
 
-With *--jsonl*, each line of stdin is a JSON object with a _key_, at most one condition, and at most one change. The changes are
-made only if all conditions hold.
+With *--jsonl*, each line is a JSON object with a _key_, at most one condition, and at most one change. The changes are made only
+if all conditions hold.
 
-[[ *Member*
-:[ *Meaning*
-|  "if\_absent":true
-:  Condition: the key does not exist.
-|  "if\_present":true
-:  Condition: the key exists.
-|  "if\_value":_VALUE_
-:  Condition: the key has exactly this value.
-|  "context":_CONTEXT_
-:  Condition: the key has not changed since *kv-get --jsonl* or *kv-txn* printed this context.
-|  "value":_VALUE_
-:  Change: store this value. It can have a _ttl_ such as "30m", or an _expiry_ as *kv-get --meta* prints it.
-|  "delete":true
-:  Change: delete the key.
+"if\_absent":true, "if\_present":true
+	The key must be absent, or must exist.
 
-A key or value that is not a string stands for its compact JSON. For bytes that are not UTF-8, use _key\_b64_, _value\_b64_ and
-_if\_value\_b64_. The members _timestamp_ and _size_ are ignored. Any other member is an error, and so is a null value or
-condition, or a false flag.
+"if\_value":_VALUE_
+	The key must have exactly this value.
 
-A line with only a key reads it: *kv-txn* prints a line with _key_, _value_ (null for a missing key) and _context_.
+"context":_CONTEXT_
+	The key must be unchanged since this context was printed.
 
-*kv-txn* cannot detect that lines are missing at the end. If their producer can fail halfway, let it write a file first.
+"value":_VALUE_
+	Store this value, with an optional _ttl_ or else _expiry_, written as for *kv-put*(1). If the line was printed with its
+	_source_, and without *--meta*, its _expiry_ is kept as with *--with*.
+
+"delete":true
+	Delete the key.
+
+A line with only a key prints its _key_, _value_ (null if missing), _context_, _source_ and _expiry_.
+
+A key or value that is not a string stands for its compact JSON. For binary data, use _key\_b64_, _value\_b64_ and
+_if\_value\_b64_. The fields _timestamp_, _size_ and _source_ are ignored. Other fields, null values or conditions, and false flags
+are errors.
+
+*kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first.
 
 # OPTIONS
 
 *--with* _CMD_
-	Change the keys with this shell command. See *FILTERS*.
+	Run this shell command; see *FILTERS*.
 
 *--jsonl*
-	Read the transaction from stdin. See *LINES*.
+	Read *LINES* from stdin.
 
 *--ttl* _DURATION_
-	Make the values that are stored expire after this time, unless a line has its own _ttl_ or _expiry_.
+	Expire stored values after this time, unless a line has _ttl_ or _expiry_.
+
+*--no-expiry*
+	Never expire stored values, whatever the keyspace or lines say.
 
 *--print*
-	With *--with*: print the filter's output once it is stored.
+	Print the filter's output once it is stored.
 
 ; include keyspace
 
 ; include endpoint
 
 ; include timeout
-	This also limits how long *--with* retries after conflicts.
 
 ; include config
 
@@ -97,29 +86,34 @@ A line with only a key reads it: *kv-txn* prints a line with _key_, _value_ (nul
 
 # EXIT STATUS
 
+After 2, 3 or 5, nothing was stored.
+
 *0*
 	All changes were stored.
 
 *2*
-	Invalid usage, setting, line or output of the filter; too many keys or bytes; a key that is named twice; or a keyspace that is
-	not cp. Nothing was stored.
+	The usage, a setting, the keyspace, a line or the filter's output is invalid, a key is repeated, or a limit is exceeded.
 
 *3*
-	Unavailable: too few replicas of a key could be reached, or a key stayed locked. Nothing was stored.
+	Too few replicas could be reached, or a key stayed locked.
 
 *4*
-	Unknown outcome: either all changes are stored, now or later, or none. Repeating the transaction may apply it twice, unless it
-	has a condition that prevents this. See *EXAMPLES*.
+	Either all changes are stored, possibly later, or none. A retry may apply them twice; see *EXAMPLES*.
 
 *5*
-	A condition failed, and the message names its key. With *--with*: other clients kept changing the keys. Nothing was stored.
+	A condition failed, or other clients kept changing the keys.
 
 ; include exit-denied
 ; include exit-read-only
 
 *8*
-	_CMD_ failed, or stdin could not be read, and nothing was stored. If stdout could not be written, the message says that the
-	transaction has taken effect.
+	_CMD_ or reading stdin failed, and nothing was stored; or printing failed after the transaction took effect.
+
+# LIMITS
+
+A transaction has up to 1,024 keys and 28 MiB of input. It can send 4 MiB, including expected values, and read 4 MiB. If four times
+_value\_bytes\_max_ is more, that applies, up to 68 MiB. The present values of all its keys may total 32 MiB, or twice that limit
+if that is more.
 
 # ENVIRONMENT
 
@@ -127,13 +121,7 @@ A line with only a key reads it: *kv-txn* prints a line with _key_, _value_ (nul
 
 # EXAMPLES
 
-Rename a key, unless the new name is taken. The value loses its expiry time:
-
-```
-$ kv-txn old new --with 'jq "if .new then error(\\"taken\\") else {old: null, new: .old} end"'
-```
-
-Create a user together with the entry of a unique index:
+Create a user and a unique index entry:
 
 ```
 $ kv-txn --jsonl <<END
@@ -142,7 +130,7 @@ $ kv-txn --jsonl <<END
 END
 ```
 
-Make a transfer that is safe to repeat after exit 4, because it stores a receipt:
+Store a receipt, so that a transfer is safe to retry:
 
 ```
 $ kv-txn ann bob paid4711 --with 'jq "if .paid4711 then . else

@@ -11,91 +11,79 @@ kv-watch - print the state of keys, and then each change
 
 # DESCRIPTION
 
-*kv-watch* prints the present state of the watched keys as JSON Lines, and then a line for each change as soon as it sees it.
-It runs until it is stopped, or its pipe's reader has gone. It needs the same role as *kv-scan*(1).
+*kv-watch* prints the state of the watched keys as JSON Lines, and then each change, until it is stopped or its reader exits. It
+needs the same role as *kv-scan*(1).
+
+```
+$ kv-watch --prefix config/
+{"event":"put","key":"config/port","value":"80","expiry":null}
+{"event":"synced"}
+{"event":"delete","key":"config/port"}
+```
 
 Once writes to a key stop and its replicas agree, the last line about that key is its state. Intermediate states may be skipped,
-a line may be repeated, and there is no order between keys. In a cp keyspace, a key never goes back to an older state. Use a
-watch to keep a copy up to date, and not to process every write.
+lines may be repeated, and there is no order between keys. In a cp keyspace, a key never goes back to an older state.
 
 If its coordinator dies, the watch continues at another. If the cluster becomes unavailable, it warns and retries indefinitely.
 
 # OUTPUT
 
-The field _event_ of each line has one of four values:
+The field _event_ has these values:
 
 *put*
-	The line has _key_, _value_ and _expiry_, which is a time in UTC or null. Bytes that are not UTF-8 are in _key\_b64_ or
-	_value\_b64_, in base64. If the key has siblings, _value_ is null, _siblings_ is their number, and _expiry_ is that of the
-	last to expire.
+	The line has _key_, _value_ and _expiry_ (UTC, or null). Bytes that are not UTF-8 are in _key\_b64_ or _value\_b64_. If the
+	key has siblings, _value_ is null, _siblings_ is their number, and _expiry_ is the latest.
 
 *delete*
-	The _key_ has no value any more. A key that is absent when the watch begins gets no line. A watch of named keys also reports
-	expiry in this way. *A watch with --prefix does not*, so its consumer must drop each value at its _expiry_.
+	The _key_ was deleted or has expired. A key that is absent at the start gets no line.
 
 *synced*
-	The whole state has been printed, at the start or after a reset.
+	The whole state has been printed, at the start or after a reset, and may be used.
 
 *reset*
-	Changes may have been missed, and _reason_ says why. Forget all keys: the whole state follows again. A key that was deleted
-	meanwhile gets no _delete_ line.
+	Changes may have been missed, and _reason_ says why. Forget all keys: the whole state follows again, without _delete_ lines.
 
-```
-{"event":"put","key":"config/port","value":"80","expiry":null}
-{"event":"synced"}
-{"event":"put","key":"config/port","value":"8080","expiry":null}
-{"event":"delete","key":"config/port"}
-```
-
-## Resets
-
-Resets are normal, so every consumer that keeps state must handle them. They have these causes:
-
-- The watcher fell too far behind (see *LIMITS*).
-- A member that holds watched keys has restarted, has lost data, answers this watcher for the first time, or has not been polled
-  by any watcher for a minute.
-- Partitions of the watched keys have moved.
-- The keyspace was emptied or recreated.
+Resets are normal, so every consumer that keeps state must handle them. They follow when watched partitions move, the keyspace is
+emptied or recreated, or a watch exceeds its *LIMITS*. A member also causes one if it restarts, loses data, first answers this
+watcher, or was not polled for a minute.
 
 ## Unreachable replicas
 
-A watch learns of changes from the members that its coordinator reaches. For each watched partition, those must include as many
-replicas as a get needs, or one replica with sloppy quorums. Unless R is _local-quorum_, they must also be at least half of the
-watched keys' replicas and fallbacks.
+For each watched partition, the coordinator must reach as many replicas as a get needs, or one with sloppy quorums. Unless R is
+_local-quorum_, it must also reach half of the watched keys' replicas and fallbacks.
 
-If too few answer for more than a few seconds, as in a split network, the watch tries its other endpoints. If none is better, it
-warns that changes may be late, and keeps printing the changes that it can see. It tries the others again every 30 seconds, which
-delays those changes by up to five seconds.
+Otherwise the watch tries its other endpoints after a few seconds. If none is better, it warns and prints the changes that it can
+see. It retries them every 30 seconds, which delays changes by up to five seconds.
 
 # OPTIONS
 
 *--prefix* _P_
-	Watch all keys that begin with _P_, which may be empty. If _P_ lies within one key group (*kv-keyspace*(1)), only the
-	replicas and fallbacks of that partition are polled, and other members and partitions cause no reset.
+	Watch all keys that begin with _P_, which may be empty. Within one key group (*kv-keyspace*(1)), only that partition's
+	replicas and fallbacks are polled and can cause resets.
 
 *--keys*
-	Leave the values out of the lines.
+	Leave the values out.
 
 *--once*
-	Exit after the first change that follows the initial state. With *--exec*, run the command once before exiting.
+	Exit after the first change, and after running any *--exec* command.
 
 *--exec* _COMMAND_
-	Run _COMMAND_ with *sh*(1) after changes, including a put of the same value, and after a reset if the state may differ. One
-	run can cover several changes: it starts when all known changes are printed, or after about a second if they keep coming.
+	Run this shell command after changes, including a put of the same value, and after a reset if the state may differ. It starts
+	when all known changes are printed, or after about a second.
 
-	Runs never overlap, and changes during one cause another. The command has an empty stdin, and shares stdout and stderr with
-	*kv-watch*. If it fails, *kv-watch* reports that and continues. If *kv-watch* is killed, the command runs to its end.
+	Runs never overlap, and changes during one cause another. The command has an empty stdin, and shares stdout and stderr. If it
+	fails, *kv-watch* reports that and continues. If *kv-watch* is killed, the command finishes.
 
 *--initial*
-	With *--exec*: also run the command for the initial state. That run does not count for *--once*.
+	Also run the command for the initial state. That run does not count for *--once*.
 
 *--retry*
-	With *--exec*: repeat a failed command until it succeeds, also with *--once*. The pause doubles from 1 to 30 seconds, and a
-	change shortens it to a second.
+	Repeat a failed command until it succeeds, also with *--once*. The pause doubles from 1 to 30 seconds; a change shortens it
+	to one.
 
 *--stdin*
-	With *--exec*: give the command the lines since its last run, or with *--retry* since its last successful run. They include
-	the initial state only with *--initial*. After a reset, they begin with the _reset_ line. They are buffered in _/tmp_.
+	Give the command the lines since its last run (with *--retry*, its last success), or from the last _reset_ line. The initial
+	state needs *--initial*. Lines are buffered in _/tmp_.
 
 ; include r
 
@@ -106,7 +94,7 @@ delays those changes by up to five seconds.
 ; include endpoint
 
 ; include timeout
-	It applies to the start of the watch and to each read, and does not limit the wait for a change.
+	It limits the start and each read, but not the wait for a change.
 
 ; include config
 
@@ -118,13 +106,10 @@ delays those changes by up to five seconds.
 	With *--once*: a change was seen.
 
 *2*
-	The usage or a setting is wrong, there are too many keys, the keyspace does not exist or was dropped, or R is _local-quorum_
-	in a data centre without replicas.
+	The usage, a setting or the keyspace is invalid, the keyspace was dropped, or there are too many keys.
 
 *3*
-	The watch could not begin: the cluster is unavailable, or the coordinator has too many watchers.
-	A watch has begun once a coordinator has accepted it. If it then cannot read a key, it warns and keeps trying, so wait for
-	_synced_ before you use the state.
+	The watch could not begin: the cluster is unavailable, or the coordinator is full.
 
 ; include exit-denied
 
@@ -133,15 +118,13 @@ delays those changes by up to five seconds.
 
 # LIMITS
 
-- A key that was read from fallbacks alone is read again every five seconds, until a replica answers. That covers up to 1,000
-  keys; a further one may show an old value until its next change.
-- A watch can name up to 1,000 keys. A prefix may cover any number.
-- A coordinator serves up to 1,024 watchers, with 16 MiB of requests. When it is full, clients with different names get equal
-  shares. A kv-node holds up to 4,096 waiting polls, with 8 MiB together.
-- A kv-node remembers its last 65,536 changes, or 4 MiB of their keys, whether they are watched or not. A watcher that is
-  further behind gets a reset.
-- *kv-watch* suppresses repeated lines for up to 200,000 keys. With more, *--exec* and *--once* may react although nothing has
-  changed.
+- A watch can name 1,000 keys. A prefix may cover any number.
+- A watch remembers 200,000 expiry times, and resets when another is due.
+- It suppresses repeated lines for 200,000 keys. With more, *--exec* and *--once* may react without a change.
+- It rereads up to 1,000 keys that only fallbacks have served, every five seconds. Further ones may stay old until they change.
+- A coordinator serves 1,024 watchers, with 16 MiB of requests, shared equally among client names when full. A kv-node holds
+  4,096 polls, with 8 MiB.
+- A kv-node remembers its last 65,536 changes, watched or not, or 4 MiB of their keys. A watcher further behind resets.
 
 # ENVIRONMENT
 
@@ -149,20 +132,13 @@ delays those changes by up to five seconds.
 
 # EXAMPLES
 
-Reload a service when its configuration changes:
+Reload a service after each change:
 
 ```
-$ kv-watch nginx.conf --initial --retry --exec './fetch-config && systemctl reload nginx' >/dev/null
+$ kv-watch nginx.conf --initial --retry --exec './fetch-config && systemctl reload nginx'
 ```
 
-Wait up to ten minutes for a key to change:
-
-```
-$ timeout 10m kv-watch --once config/flags >/dev/null
-```
-
-Keep a mirror of a prefix, and print it as one object whenever it is complete and has changed. This example assumes UTF-8 text that
-does not expire.
+Print a mirror of a prefix's UTF-8 values after each change:
 
 ```
 $ kv-watch --prefix config/ | jq -nc --unbuffered '

@@ -270,6 +270,7 @@ A member's daemons ignore SIGHUP. The gateways reload their certificates on it, 
 *KV_KEY_FILE*
 	The file with the cluster's key. In commands it overrides a client's own key, with a warning, and so grants full access.
 
+The endpoints and the key in the file of a command's *--config* override *KV_ENDPOINT* and *KV_KEY_FILE*.
 *kv.toml*(5) describes the settings, and names the variables that override them.
 
 # FILES

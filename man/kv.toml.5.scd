@@ -17,6 +17,10 @@ of these:
 A flag overrides the environment, which overrides the file, which overrides the default. An empty environment variable is ignored.
 *kv-config*(1) shows each value and its source.
 
+In a command, the file of *--config* chooses the cluster: its _client.endpoint_ overrides *KV_ENDPOINT*, and its _key\_file_ or
+_client.secret\_key_ overrides *KV_KEY_FILE*. This exception does not apply to *KV_CONFIG*, nor to a member's daemons, the gateways
+or _kv::Db_.
+
 A program exits 2 for a syntax error, an unknown setting or section, a value of the wrong type, or a malformed variable. For an
 error in the file, it names the line.
 

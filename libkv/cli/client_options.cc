@@ -22,7 +22,8 @@ void add_client_options(Program& program, ClientFlags& flags, bool with_keyspace
                      .target = &flags.timeout});
   options.push_back({.names = "--config",
                      .value_name = "FILE",
-                     .help = "read settings from FILE (KV_CONFIG; ~/.config/kv/kv.toml, "
+                     .help = "read settings from FILE, whose endpoints and key override the "
+                             "environment (KV_CONFIG; ~/.config/kv/kv.toml, "
                              "/etc/kv/kv.toml)",
                      .target = &flags.config});
 }
@@ -35,7 +36,8 @@ void add_trace_option(Program& program, ClientFlags& flags) {
 }
 
 SettingSources setting_sources(const ClientFlags& flags) {
-  SettingSources sources{.file = flags.config};
+  SettingSources sources{.file = flags.config,
+                         .file_chooses_cluster = flags.config && !flags.is_service};
   auto add = [&](const char* name, const char* option, const std::optional<std::string>& text) {
     if (text) sources.flags.push_back({name, option, *text});
   };

@@ -20,6 +20,8 @@ struct ClientFlags {
   std::optional<std::string> timeout = std::nullopt;
   bool trace = false;
   bool prefers_routing = false;  ///< Only the setting client.routing turns routing off.
+  /// It is no command, so the environment also overrides the endpoints and the key in `config`.
+  bool is_service = false;
 };
 
 /// --config, --endpoint, --timeout and, where a command works in a keyspace, --keyspace, to be put

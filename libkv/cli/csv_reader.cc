@@ -5,6 +5,7 @@
 #include <deque>
 #include <set>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/json_text.h"
 #include "libkv/base/utf8.h"
 #include "libkv/cli/csv_headers.h"
@@ -22,6 +23,10 @@ namespace {
 constexpr size_t kSampleBytes = 64 << 10;
 constexpr const char* kNotUtf8 =
     "not UTF-8: name the encoding with --encoding (Excel's is often windows-1252)";
+
+constexpr const char* kEscapedQuote =
+    "a backslash escapes a quote, as cqlsh and MySQL write it: use --backslashes, or --verbatim if "
+    "the backslash is data";
 
 enum class CsvEncoding : uint8_t { utf8, latin1, windows_1252 };
 
@@ -71,6 +76,24 @@ BytesView column_name(BytesView cell) {
   }
   cell = cell.substr(0, cell.find_last_not_of(' ') + 1);
   return cell.substr(std::min(cell.find_first_not_of(' '), cell.size()));
+}
+
+/// Returns the first line that only makes sense with backslash escapes, or 0.
+uint64_t line_with_escaped_quote(BytesView sample, char separator) {
+  CsvParser parser(separator, sample.size() + 1);
+  for (bool has_row = true; has_row;) {
+    has_row = parser.feed(&sample);
+    if (parser.row().has_escaped_quote) return parser.row().line;
+  }
+  return 0;
+}
+
+/// Replaces each backslash and the character after it, so that they look like ordinary text.
+std::string without_escapes(BytesView sample) {
+  std::string text(sample);
+  for (size_t at = text.find('\\'); at != std::string::npos; at = text.find('\\', at + 2))
+    text.replace(at, 2, "__");
+  return text;
 }
 
 class CsvReader final : public RecordReader {
@@ -149,15 +172,25 @@ class CsvReader final : public RecordReader {
     const auto is_ascii = [](char c) { return static_cast<uint8_t>(c) < 0x80; };
     if (encoding_ != CsvEncoding::utf8 && is_utf8(lines) && !std::ranges::all_of(lines, is_ascii))
       warn("the input looks like UTF-8, whose letters --encoding will garble");
-    KV_ASSIGN(const char separator, take_separator(&sample));
+    const CsvOptions& csv = options_.csv;
+    const Result<char> found = take_separator(&sample);
+    // The other rows of such a file would be misread without any sign.
+    if (const uint64_t line = csv.backslashes || csv.verbatim
+                                  ? 0
+                                  : line_with_escaped_quote(sample, found.value_or(',')))
+      return fail(ErrorKind::invalid, place_text(line) + ": " + kEscapedQuote);
+    KV_ASSIGN(const char separator, found);
     const RecordLimits& limits = options_.limits;
-    const bool trims = !options_.csv.verbatim && has_padded_cells(sample, separator);
+    const bool trims =
+        !csv.verbatim &&
+        has_padded_cells(csv.backslashes ? without_escapes(sample) : sample, separator);
     if (trims)
       warn(
           "a space follows every separator, so the spaces around cells are dropped; --verbatim "
           "keeps them");
     // Columns that are not stored need room, too.
-    parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max, trims);
+    parser_.emplace(separator, limits.key_bytes_max + 2 * limits.value_bytes_max, trims,
+                    csv.backslashes);
     KV_TRY(parse(sample));
     if (has_ended_) KV_TRY(end_);
     if (options_.csv.header) KV_TRY(take_header());
@@ -228,7 +261,9 @@ class CsvReader final : public RecordReader {
     if (has_hint) sample->remove_prefix(kHintBytes);
     if (options_.csv.separator) return separator_named(*options_.csv.separator);
     if (has_hint || sample->find_first_not_of(" \r\n") == BytesView::npos) return hinted;
-    KV_ASSIGN(const DetectedSeparator found, detect_separator(*sample, has_ended_));
+    KV_ASSIGN(const DetectedSeparator found,
+              detect_separator(options_.csv.backslashes ? without_escapes(*sample) : *sample,
+                               has_ended_));
     if (found.rival != 0)
       warn(std::string("the separator is taken to be '") + found.separator + "', but '" +
            found.rival + "' fits, too; see --separator");
@@ -359,12 +394,17 @@ class CsvReader final : public RecordReader {
     return "; --short-rows takes the missing ones as empty";
   }
 
+  bool is_null(size_t column) const { return contains(row_.null_cells, column); }
+
   Status check_row() const {
     const auto refuse = [](std::string why) { return fail(ErrorKind::invalid, std::move(why)); };
     if (row_.is_too_long) return refuse("the row is too long (see KV_VALUE_BYTES_MAX)");
     if (row_.line == second_header_line_)
       return refuse(
           "the row looks like a second header: remove it, or use --verbatim if it is a record");
+    if (row_.has_escaped_quote && !options_.csv.verbatim) return refuse(kEscapedQuote);
+    if (is_null(key_column_) || (value_column_ && is_null(*value_column_)))
+      return refuse("the key or the value is marked as missing (\\N)");
     if (row_.is_malformed)
       return refuse("text follows a closing quote: a quote within quotes is written twice");
     if (row_.has_late_quote) return refuse("a space stands before an opening quote: remove it");
@@ -391,14 +431,20 @@ class CsvReader final : public RecordReader {
     JsonLine object(std::move(object_));
     for (size_t i = 0; i < members_.size(); ++i)
       if (i != key_column_ && (i < width_ || !row_.cells[i].empty()))
-        object.text(members_[i], row_.cells[i]);
+        is_null(i) ? object.null(members_[i]) : object.text(members_[i], row_.cells[i]);
     object_ = object.object();
     const std::string& cell = row_.cells[key_column_];
     // An empty cell must not become a key that is only the prefix.
     key_ = cell.empty() ? "" : options_.csv.key_prefix.value_or("") + cell;
     const KeyValue record{key_, value_column_ ? row_.cells[*value_column_] : object_};
     KV_TRY(check_limits(record, options_.limits));
-    if (recent_keys_.add(key_) && ++repeated_keys_ == 1)
+    const bool is_repeated = recent_keys_.add(key_);
+    // In a wider table, the first column is only a guess.
+    if (is_repeated && !options_.csv.key_column && width_ > 2)
+      return fail(ErrorKind::invalid, "has the key of an earlier row, " + printable(key_) +
+                                          ": choose another column with --key-column, or give "
+                                          "--key-column 1 to keep the last row");
+    if (is_repeated && ++repeated_keys_ == 1)
       warn(row_, "has the key of an earlier row, " + printable(key_) +
                      ", and replaces that row; --key-column chooses another column");
     if ((cell.front() == ' ' || cell.back() == ' ') && !std::exchange(has_padded_key_, true))

@@ -33,7 +33,21 @@ void CsvParser::keep(char c) {
   if (!row_.is_too_long) row_.cells.back() += c;
 }
 
+void CsvParser::take_escaped(char c) {
+  constexpr BytesView kLetters = "0bnrtZ", kControls("\0\b\n\r\t\x1a", 6);
+  if (c == 'N' && state_ == State::before_cell && !row_.is_too_long)
+    row_.null_cells.push_back(row_.cells.size() - 1);
+  row_.is_malformed =
+      row_.is_malformed || state_ == State::after_quote || state_ == State::after_padding;
+  const size_t letter = kLetters.find(c);
+  keep(letter != BytesView::npos ? kControls[letter] : c);
+  if (state_ != State::quoted) state_ = State::plain;
+}
+
 void CsvParser::end_cell() {
+  cell_has_quote_ = false;
+  if (!row_.null_cells.empty() && row_.cells[row_.null_cells.back()] != "N")
+    row_.null_cells.pop_back();
   if (trims_ && state_ == State::plain)
     row_.cells.back().erase(row_.cells.back().find_last_not_of(' ') + 1);
 }
@@ -42,7 +56,11 @@ void CsvParser::end_cell() {
 bool CsvParser::take(char c) {
   if (std::exchange(follows_separator_, false) && c != separator_ && c != '\n' && c != '\r')
     (c == ' ' ? row_.has_padded_cell : row_.has_tight_cell) = true;
-  if (state_ == State::quoted) {
+  if (std::exchange(is_escaped_, false)) {
+    take_escaped(c);
+  } else if (backslashes_ && c == '\\') {
+    is_escaped_ = true;
+  } else if (state_ == State::quoted) {
     if (c != '"') keep(c);
     if (c == '"') state_ = State::after_quote;
   } else if (c == '\n' || c == '\r') {
@@ -60,8 +78,12 @@ bool CsvParser::take(char c) {
     if (state_ == State::after_quote) keep(c);
     state_ = State::quoted;
   } else {
-    row_.is_malformed =
-        row_.is_malformed || state_ == State::after_quote || state_ == State::after_padding;
+    const bool follows_quote = state_ == State::after_quote || state_ == State::after_padding;
+    row_.is_malformed = row_.is_malformed || follows_quote;
+    // JSON without CSV's quotes has such backslashes, too, but not before its first quote.
+    const bool is_first_quote = c == '"' && !std::exchange(cell_has_quote_, true);
+    if (!backslashes_ && (follows_quote || is_first_quote) && row_.cells.back().ends_with('\\'))
+      row_.has_escaped_quote = true;
     if (c == '"' && !std::exchange(row_.has_stray_quote, true))
       row_.has_late_quote = row_.cells.back().find_first_not_of(' ') == std::string::npos;
     keep(c);
@@ -89,6 +111,9 @@ bool CsvParser::feed(BytesView* text) {
 }
 
 Result<bool> CsvParser::finish() {
+  if (is_escaped_)
+    return fail(ErrorKind::invalid, "line " + std::to_string(row_.line) +
+                                        ": it ends in a backslash; is the input cut short?");
   if (state_ == State::quoted)
     return fail(ErrorKind::invalid, "line " + std::to_string(row_.line) +
                                         ": a quote is never closed; is the input cut short?");

@@ -12,14 +12,16 @@ namespace kv {
 
 struct CsvRow {
   std::vector<std::string> cells;
-  uint64_t line = 0;             ///< Where it begins, from 1.
-  std::string raw;               ///< The start of its text.
-  bool is_too_long = false;      ///< Then `cells` are incomplete.
-  bool has_stray_quote = false;  ///< Within a cell that is not quoted. It is kept.
-  bool has_late_quote = false;   ///< A quote follows the spaces at a cell's start.
-  bool is_malformed = false;     ///< Text follows a closing quote.
-  bool has_padded_cell = false;  ///< A space follows a separator.
-  bool has_tight_cell = false;   ///< Text or a quote follows a separator directly.
+  uint64_t line = 0;                    ///< Where it begins, from 1.
+  std::string raw;                      ///< The start of its text.
+  bool is_too_long = false;             ///< Then `cells` are incomplete.
+  bool has_stray_quote = false;         ///< Within a cell that is not quoted. It is kept.
+  bool has_late_quote = false;          ///< A quote follows the spaces at a cell's start.
+  bool is_malformed = false;            ///< Text follows a closing quote.
+  bool has_escaped_quote = false;       ///< A backslash precedes a quote that breaks RFC 4180.
+  std::vector<size_t> null_cells = {};  ///< With backslashes: the indices of those that are `\N`.
+  bool has_padded_cell = false;         ///< A space follows a separator.
+  bool has_tight_cell = false;          ///< Text or a quote follows a separator directly.
 
   /// Returns the number of cells without the empty ones at the end.
   size_t width() const;
@@ -29,8 +31,12 @@ struct CsvRow {
 class CsvParser {
  public:
   /// `trims`: spaces around a cell and outside its quotes are dropped.
-  CsvParser(char separator, size_t row_bytes_max, bool trims = false)
-      : separator_(separator), row_bytes_max_(row_bytes_max), trims_(trims) {}
+  /// `backslashes`: they escape the next character, as in MySQL's LOAD DATA.
+  CsvParser(char separator, size_t row_bytes_max, bool trims = false, bool backslashes = false)
+      : separator_(separator),
+        row_bytes_max_(row_bytes_max),
+        trims_(trims),
+        backslashes_(backslashes) {}
 
   /// Consumes `*text` up to the end of a row, and returns true if it has reached one.
   bool feed(BytesView* text);
@@ -43,15 +49,17 @@ class CsvParser {
  private:
   enum class State : uint8_t { before_row, before_cell, plain, quoted, after_quote, after_padding };
   bool take(char c);
+  void take_escaped(char c);
   void keep(char c);
   void end_cell();
 
   const char separator_;
   const size_t row_bytes_max_;
-  const bool trims_;
+  const bool trims_, backslashes_;
   uint64_t line_ = 1;
   State state_ = State::before_row;
-  bool follows_return_ = false, follows_separator_ = false;
+  bool follows_return_ = false, follows_separator_ = false, is_escaped_ = false,
+       cell_has_quote_ = false;
   size_t row_bytes_ = 0;
   CsvRow row_;
 };

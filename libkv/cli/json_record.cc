@@ -19,7 +19,8 @@ std::string not_valid_at(size_t position) {
 /// What the object has of the members that matter.
 struct Members {
   std::optional<std::string> key, key_b64, value, value_b64, context, ttl;
-  bool key_is_null = false, value_is_null = false;
+  std::optional<std::string> expiry, source;
+  bool key_is_null = false, value_is_null = false, expiry_is_null = false;
   bool has_value = true;  ///< Of keys alone no time to live matters.
 
   std::optional<std::string>* find(const std::string& name) {
@@ -29,9 +30,12 @@ struct Members {
     if (name == "value_b64") return &value_b64;
     if (name == "context") return &context;
     if (name == "ttl" && has_value) return &ttl;
+    if (name == "expiry" && has_value) return &expiry;
+    if (name == "source") return &source;
     return nullptr;
   }
   void note_null(const std::string& name) {
+    expiry_is_null = expiry_is_null || name == "expiry";
     key_is_null = key_is_null || name.starts_with("key");
     value_is_null = value_is_null || name.starts_with("value");
   }
@@ -72,7 +76,8 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     name_ = name;
     has_condition |= target_ == nullptr && (name == "if_absent" || name == "if_present" ||
                                             name == "if_value" || name == "if_value_b64");
-    return target_ == nullptr || !target_->has_value() || stop('"' + name + "\" stands twice");
+    return target_ == nullptr || target_ == &members.source || !target_->has_value() ||
+           stop('"' + name + "\" stands twice");
   }
 
   bool string(string_t& text) override {
@@ -97,7 +102,11 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   // Anything that is not a string.
   bool other(bool is_number = false) {
     if (depth_ == 0) return stop("not a JSON object");
-    if (depth_ != 1 || target_ == nullptr) return true;
+    if (depth_ != 1 || target_ == nullptr || target_ == &members.source) return true;
+    if (target_ == &members.expiry) {
+      target_->emplace("not a string");  // Only a load that uses it refuses it.
+      return true;
+    }
     if (target_ == &members.value || (target_ == &members.key && is_number)) {
       target_->emplace();
       return has_json_text = true;
@@ -286,12 +295,10 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
     return fail(ErrorKind::invalid,
                 events.reason + (is_foreign ? ": the line is not UTF-8 (iconv converts it)" : ""));
   }
-  std::optional<std::string> expiry;
-  if (events.has_json_text || has_huge_number || line.find("\"expiry\"") != BytesView::npos) {
+  if (events.has_json_text || has_huge_number) {
     auto members = without_nulls(members_of_valid(line));
     if (members.contains("key")) events.members.key = std::move(members["key"]);
     if (members.contains("value")) events.members.value = std::move(members["value"]);
-    if (members.contains("expiry") && value_required) expiry = std::move(members["expiry"]);
   }
   KV_ASSIGN(auto key, either(std::move(events.members.key), events.members.key_b64, "key"));
   KV_ASSIGN(auto value, either(std::move(events.members.value), events.members.value_b64, "value"));
@@ -302,7 +309,9 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
                     .value = {},
                     .context = std::move(events.members.context),
                     .ttl = std::move(events.members.ttl),
-                    .expiry = std::move(expiry),
+                    .expiry = std::move(events.members.expiry),
+                    .source = std::move(events.members.source),
+                    .has_null_expiry = events.members.expiry_is_null,
                     .has_condition = events.has_condition};
   if (value) record.value = std::move(*value);
   return record;

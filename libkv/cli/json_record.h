@@ -15,7 +15,8 @@ namespace kv {
 struct JsonRecord {
   std::string key;
   std::string value;
-  std::optional<std::string> context, ttl, expiry;
+  std::optional<std::string> context, ttl, expiry, source;
+  bool has_null_expiry = false;
   bool has_condition = false;  ///< It has a member that only a transaction checks.
 };
 

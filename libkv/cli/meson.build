@@ -27,6 +27,7 @@ cold_sources += files(
 # kv::Db reads the settings. It must not bring CLI11 into a program, which may have another version of it.
 separate_sources += files(
   'client_options.cc',
+  'line_source.cc',
   'memory_fit.cc',
   'setting_text.cc',
   'settings.cc',

@@ -59,9 +59,9 @@ Status Output::flush() {
 }
 
 Status Output::finish() {
-  KV_TRY(flush());
-  if (::close(descriptor_) != 0 && errno != EINTR) return note(errno);
-  return {};
+  const Status flushed = flush();
+  if (::close(descriptor_) != 0 && errno != EINTR && flushed) return note(errno);
+  return flushed;
 }
 
 Status Output::close_line() {

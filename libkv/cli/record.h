@@ -3,7 +3,7 @@
 //   nul         key NUL value NUL …          any bytes but NUL
 //   tsv         key TAB value NEWLINE …      \t \n \r \\ \0 stand for those bytes
 //   json_lines  {"key":…,"value":…} NEWLINE  `key_b64`, `value_b64` where bytes are not UTF-8;
-//               "context" and "ttl" if any; other members are ignored by readers
+//               "context", "source", "ttl" and "expiry" if any; readers ignore other members
 //   lines       key NEWLINE …                keys only, as they are
 //   csv         key,value CR LF …            as spreadsheets have it (csv_text.h, csv_reader.h)
 //
@@ -38,9 +38,10 @@ struct KeyValue {
   BytesView key;
   BytesView value;
   std::optional<BytesView> context = std::nullopt;
-  std::optional<BytesView> ttl = std::nullopt;  ///< As it was written: `30m`. Not checked.
-  std::optional<BytesView> expiry =
-      std::nullopt;  ///< The same: an instant as kv-get --meta has it.
+  std::optional<BytesView> ttl = std::nullopt;     ///< As it was written: `30m`. Not checked.
+  std::optional<BytesView> expiry = std::nullopt;  ///< A time, which is not checked either.
+  bool has_null_expiry = false;
+  std::optional<BytesView> source = std::nullopt;  ///< Of the context (line_source.h).
 };
 
 /// A record that cannot be taken. The reader goes on behind it.

@@ -11,6 +11,7 @@
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/foreign_exports.h"
 #include "libkv/cli/json_record.h"
+#include "libkv/cli/line_source.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/recent_keys.h"
 #include "libkv/cli/text_source.h"
@@ -343,6 +344,8 @@ class JsonLinesReader final : public LineReader {
     if (parsed_.context) record.context = *parsed_.context;
     if (parsed_.ttl) record.ttl = *parsed_.ttl;
     if (parsed_.expiry) record.expiry = *parsed_.expiry;
+    record.has_null_expiry = parsed_.has_null_expiry && !parsed_.expiry;
+    if (parsed_.source && parsed_.context) record.source = *parsed_.source;
     return checked(record, line);
   }
 
@@ -424,8 +427,10 @@ std::string rejects_line(const RefusedRecord& refused) {
   line.number("record", refused.place).text("reason", refused.reason).bytes("key", record.key);
   if (!refused.keys_only) line.bytes("value", record.value);
   if (record.context) line.text("context", *record.context);
+  if (record.source) line.text("source", source_for_retry(*record.source));
   if (record.ttl) line.text("ttl", *record.ttl);
   if (record.expiry) line.text("expiry", *record.expiry);
+  if (record.has_null_expiry) line.null("expiry");
   return line.line();
 }
 

@@ -21,7 +21,8 @@ struct CsvOptions {
   std::optional<std::string> key_prefix = {};
   bool verbatim =
       false;  ///< Spaces stay, and no row of several cells is taken for a title or header.
-  bool short_rows = false;  ///< The cells that are missing at the end of a row count as empty.
+  bool short_rows = false;   ///< The cells that are missing at the end of a row count as empty.
+  bool backslashes = false;  ///< A backslash escapes the next character.
 };
 
 struct ReaderOptions {

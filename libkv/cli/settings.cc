@@ -69,9 +69,15 @@ Status apply_file(Settings& settings, const std::string& path) {
   return {};
 }
 
-Status apply_environment(Settings& settings, const Environment& environment) {
+Status apply_environment(Settings& settings, const Environment& environment,
+                         bool file_chooses_cluster) {
+  const bool keeps_endpoints = file_chooses_cluster && settings.has("client.endpoint");
+  const bool keeps_key =
+      file_chooses_cluster && (settings.has("key_file") || settings.has("client.secret_key"));
   for (const Setting& setting : all_settings()) {
-    if (setting.environment.empty()) continue;
+    if (setting.environment.empty() || (keeps_endpoints && setting.environment == "KV_ENDPOINT") ||
+        (keeps_key && setting.environment == "KV_KEY_FILE"))
+      continue;
     const std::string name(setting.environment);
     if (auto text = environment(name.c_str()); text && !text->empty()) {
       KV_TRY(settings.set(setting, std::move(*text), name));
@@ -182,7 +188,7 @@ Result<Settings> load_settings(const SettingSources& sources) {
     KV_TRY(settings.set(setting, std::string(setting.default_value), "default"));
   }
   if (const auto path = choose_file(sources, environment)) KV_TRY(apply_file(settings, *path));
-  KV_TRY(apply_environment(settings, environment));
+  KV_TRY(apply_environment(settings, environment, sources.file_chooses_cluster));
   KV_TRY(apply_flags(settings, sources.flags));
   return settings;
 }

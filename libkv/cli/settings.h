@@ -116,6 +116,8 @@ struct SettingFlag {
 struct SettingSources {
   /// The file named by --config: then it must exist.
   std::optional<std::string> file = std::nullopt;
+  /// The file's endpoints and key, if it has them, override the environment.
+  bool file_chooses_cluster = false;
   std::vector<SettingFlag> flags = {};
   /// The environment; a test hands in its own.
   std::function<std::optional<std::string>(const char* name)> environment = nullptr;

@@ -1,9 +1,10 @@
 #include "libkv/cli/text_source.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
+#include <locale>
 #include <string_view>
-
-#include "libkv/base/utf8.h"
 
 namespace kv {
 namespace {
@@ -106,31 +107,26 @@ Status TextSource::begin() {
   return {};
 }
 
-Status TextSource::take_unit(char32_t unit) {
-  const bool is_high = unit >= 0xd800 && unit < 0xdc00;
-  const bool is_low = unit >= 0xdc00 && unit < 0xe000;
-  if (is_low != (high_half_ != 0))
-    return fail(ErrorKind::invalid, "the input is damaged UTF-16: half of a character is missing");
-  if (is_high) {
-    high_half_ = unit;
-    return {};
-  }
-  if (is_low) unit = 0x10000 + ((high_half_ - 0xd800) << 10) + (unit - 0xdc00);
-  high_half_ = 0;
-  append_code_point(ready_, unit);
-  return {};
-}
-
-// All whole units of raw_ into ready_.
+// Moves all whole characters of raw_ into ready_.
 Status TextSource::convert() {
-  const size_t low = encoding_ == Encoding::utf16_little ? 0 : 1;
-  const size_t whole = raw_.size() / 2 * 2;
-  for (size_t i = 0; i < whole; i += 2) {
-    const auto byte = [&](size_t at) { return static_cast<unsigned char>(raw_[i + at]); };
-    KV_TRY(take_unit(static_cast<char32_t>(byte(1 - low) << 8 | byte(low))));
-  }
-  raw_.erase(0, whole);
-  if (has_ended_ && (!raw_.empty() || high_half_ != 0))
+  using Utf16ToUtf8 = std::codecvt<char16_t, char8_t, std::mbstate_t>;
+  const bool is_native =
+      (encoding_ == Encoding::utf16_little) == (std::endian::native == std::endian::little);
+  std::u16string units(raw_.size() / 2, 0);
+  std::memcpy(units.data(), raw_.data(), 2 * units.size());
+  if (!is_native)
+    for (char16_t& unit : units) unit = std::rotl<uint16_t>(unit, 8);
+  std::u8string text(3 * units.size(), 0);
+  std::mbstate_t state{};
+  const char16_t* unread = nullptr;
+  char8_t* end = nullptr;
+  if (std::use_facet<Utf16ToUtf8>(std::locale::classic())
+          .out(state, units.data(), units.data() + units.size(), unread, text.data(),
+               text.data() + text.size(), end) == Utf16ToUtf8::error)
+    return fail(ErrorKind::invalid, "the input is damaged UTF-16: half of a character is missing");
+  ready_.append(text.data(), end);
+  raw_.erase(0, 2 * static_cast<size_t>(unread - units.data()));
+  if (has_ended_ && !raw_.empty())
     return fail(ErrorKind::invalid, "the input is damaged UTF-16: it ends within a character");
   return {};
 }

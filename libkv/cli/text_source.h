@@ -30,16 +30,14 @@ class TextSource final : public ByteSource {
   Status begin();
   Result<bool> read_more();
   Status convert();
-  Status take_unit(char32_t unit);
 
   ByteSource& source_;
   Encoding encoding_ = Encoding::bytes;
   bool has_begun_ = false;
   bool has_ended_ = false;
-  std::string raw_;         ///< Read from the source and not converted yet.
-  std::string ready_;       ///< To be handed out, from offset_ on.
-  size_t offset_ = 0;       ///< In ready_.
-  char32_t high_half_ = 0;  ///< Of a pair of surrogates; 0: none is waiting.
+  std::string raw_;    ///< Read from the source and not converted yet.
+  std::string ready_;  ///< To be handed out, from offset_ on.
+  size_t offset_ = 0;  ///< In ready_.
 };
 
 }  // namespace kv

@@ -1,4 +1,4 @@
-// Parses a point in time as people type it.
+// Parses a point in time, as people type it or programs write it.
 #pragma once
 
 #include <string>
@@ -15,5 +15,9 @@ namespace kv {
 ///
 /// A time without `Z` or an offset is in the local time zone. Errors: invalid.
 Result<WallTime> parse_time_limit(const std::string& text, WallTime now);
+
+/// Returns the first microsecond of such a time. It must end in `Z` or an offset, because data does
+/// not say in which time zone it was made. Errors: invalid.
+Result<WallTime> parse_instant(const std::string& text);
 
 }  // namespace kv

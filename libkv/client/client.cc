@@ -713,6 +713,7 @@ void Client::take(const Frame& frame, size_t endpoint) {
   // A frame that does not parse is as good as lost: the requests' own waits go on.
   if (!parser.status()) return;
   router_.on_heard(endpoint, parser.head().epoch);
+  if (!parser.head().cluster.is_none()) cluster_ = parser.head().cluster;
   static_cast<void>(parser.for_each(Receiver{*this, endpoint}));
 }
 

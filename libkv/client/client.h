@@ -141,6 +141,8 @@ class Client {
   /// The coordinators for ask(): those of endpoints(), and some that routing has found.
   const std::shared_ptr<ContactList>& contacts() const { return contacts_; }
   const CurveKeys& keys() const { return options_.keys; }
+  /// Returns the cluster that has last answered a request, or none.
+  ClusterId cluster() const { return cluster_; }
 
  private:
   /// A try whose coordinator is being connected to: certainly not sent.
@@ -264,6 +266,7 @@ class Client {
   Instant next_wake_ = Instant::max();   ///< No request is to be woken before.
   Instant flush_at_ = Instant::max();    ///< Set while a frame is delayed.
   Instant measure_at_ = Instant::max();  ///< Set while requests are in flight over TCP.
+  ClusterId cluster_;
 };
 
 }  // namespace kv

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -59,16 +57,17 @@ Instant Watcher::next_wake() const {
   Instant wake = retries_.empty() ? Instant::max() : retries_.front().first;
   if (may_poll()) wake = std::min(wake, poll_.next);
   if (may_list()) wake = std::min(wake, page_.next);
-  for (const auto& [key, at] : expiries_) wake = std::min(wake, at);
-  return wake;
+  if (is_synced_) wake = std::min(wake, expiries_.first_dropped());
+  return std::min({wake, expiries_.next_due(), from_fallbacks_.next_due()});
 }
 
 void Watcher::on_tick(Instant now, WatcherActions* actions) {
   for (; !retries_.empty() && retries_.front().first <= now; retries_.pop_front())
     queue_.push_back(std::move(retries_.front().second));
-  for (const auto& [key, at] : expiries_)
-    if (at <= now) want(key, false);
-  std::erase_if(expiries_, [now](const auto& expiry) { return expiry.second <= now; });
+  if (is_synced_ && now >= expiries_.first_dropped())
+    begin_listing("more keys have an expiry than a watch remembers", actions);
+  for (RereadSchedule* schedule : {&expiries_, &from_fallbacks_})
+    while (const std::optional<std::string> key = schedule->take_due(now)) want(*key, false);
 
   for (; !queue_.empty() && gets_.size() < thresholds.watch_gets_at_once; queue_.pop_front()) {
     msg::ClientGet get;
@@ -168,6 +167,7 @@ void Watcher::begin_listing(const std::string& reason, WatcherActions* actions) 
   gets_.clear();
   retries_.clear();
   expiries_.clear();
+  from_fallbacks_.clear();
   state_.begin_listing();
   if (target_.keys.empty()) list_from_ = target_.from;
   for (const std::string& key : target_.keys) want(key, true);
@@ -203,13 +203,11 @@ void Watcher::on_get(const std::string& key, msg::GetDone done, Instant now, Wal
     due_.erase(key);
   }
   if (done.answer != Answer::ok) done.record.siblings.clear();
-  if (!target_.keys.empty()) note_expiry(key, done.record, now, wall);
+  note_expiry(key, done.record, now, wall);
   // The replicas may agree on a newer value than the fallbacks have, and then report no change.
   const bool has_no_replica = done.fallbacks > 0 && done.fallbacks >= done.replicas;
-  if (has_no_replica && (expiries_.size() < limits::watched_keys_max || expiries_.contains(key))) {
-    Instant& next_get = expiries_.try_emplace(key, Instant::max()).first->second;
-    next_get = std::min(next_get, now + kFallbackRereadPause);
-  }
+  has_no_replica ? from_fallbacks_.set(key, now + kFallbackRereadPause)
+                 : from_fallbacks_.erase(key);
   if (!state_.note(key, done.record)) return;
   const auto kind =
       done.record.siblings.empty() ? WatchEvent::Kind::removed : WatchEvent::Kind::put;
@@ -220,13 +218,14 @@ void Watcher::on_get(const std::string& key, msg::GetDone done, Instant now, Wal
 /// clocks that differ or are set.
 void Watcher::note_expiry(const std::string& key, const Record& record, Instant now,
                           WallTime wall) {
-  constexpr std::chrono::microseconds kSoonest = 50ms, kLatest = 60s;
+  constexpr std::chrono::microseconds kSoonest = 50ms;
+  // A range may have too many keys to read each of them every minute.
+  const std::chrono::microseconds latest = target_.keys.empty() ? 3600s : 60s;
   std::optional<WallTime> first;
   for (const Sibling& sibling : record.siblings)
     if (sibling.expiry) first = std::min(*sibling.expiry, first.value_or(WallTime::max()));
-  expiries_.erase(key);
-  if (first)
-    expiries_[key] = now + std::clamp<std::chrono::microseconds>(*first - wall, kSoonest, kLatest);
+  if (!first) return expiries_.erase(key);
+  expiries_.set(key, now + std::clamp<std::chrono::microseconds>(*first - wall, kSoonest, latest));
 }
 
 }  // namespace kv

@@ -16,7 +16,8 @@
 // again.
 //
 // Its memory is bounded: it stops polling while many keys wait for their gets, and if the members'
-// rings overtake it meanwhile, it begins again with `reset`.
+// rings overtake it meanwhile, it begins again with `reset`. It does the same when a key expires
+// whose time it had no room to remember.
 //
 // Pure; deterministic. Not thread-safe. After `failure`, no call.
 #pragma once
@@ -29,7 +30,10 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/base/limits.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/client/client_request.h"
+#include "libkv/client/reread_schedule.h"
 #include "libkv/client/watched_state.h"
 #include "libkv/protocol/messages/client_messages.h"
 
@@ -71,7 +75,7 @@ class Watcher {
   Watcher(WatchTarget target, uint64_t id);
 
   void on_tick(Instant now, WatcherActions* actions);
-  /// `wall` is the cluster's time, by which watched single keys expire.
+  /// `wall` is the cluster's time, by which keys expire.
   void on_reply(uint64_t number, ClientReply reply, Instant now, WallTime wall,
                 WatcherActions* actions);
   Instant next_wake() const;
@@ -122,8 +126,8 @@ class Watcher {
   std::deque<std::string> queue_;
   std::map<uint64_t, std::string> gets_;
   std::deque<std::pair<Instant, std::string>> retries_;
-  // When to read keys again: single keys that expire, and those that only fallbacks have served.
-  std::map<std::string, Instant> expiries_;
+  RereadSchedule expiries_{std::max(thresholds.watch_remembered_keys, target_.keys.size())};
+  RereadSchedule from_fallbacks_{limits::watched_keys_max};  // The keys that no replica has served.
   WatchedState state_;
 };
 

@@ -24,6 +24,13 @@ struct Filter {
 /// allowed; it is ended by SIGPIPE then, or runs on without a reader).
 Result<std::string> run_filter(const Filter& filter, BytesView input);
 
+/// A filter that fails within a pipeline prints nothing, and the pipeline may still exit 0.
+inline Error empty_output_error() {
+  return {ErrorKind::invalid,
+          "the filter has printed nothing, so nothing was stored: use --allow-empty if the value "
+          "may be empty"};
+}
+
 /// Runs a shell command with this process's stdout and stderr, and waits for it. Its stdin is
 /// the descriptor `input`, or empty if that is negative. Errors: io, with `name` in the message.
 Status run_shell(const std::string& command, const std::string& name, int input);

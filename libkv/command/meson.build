@@ -26,6 +26,7 @@ room_sources += files(
   'keys/merge_command.cc',
   'keys/put_command.cc',
   'keys/put_files.cc',
+  'keys/record_fields.cc',
   'keys/scan_command.cc',
   'keys/shown_record.cc',
   'keys/transaction_text.cc',

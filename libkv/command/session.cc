@@ -18,10 +18,6 @@ Result<CurveKeys> member_keys() {
   return settings.has("key_file") ? keys_in(settings.text("key_file")) : CurveKeys();
 }
 
-void Session::expire_at(WallTime instant, msg::ClientPut* put) const {
-  set_expiry(instant, clock_->wall(), put);
-}
-
 Result<WallTime> Session::agreed_time() {
   if (!clock_offset_) {
     const Instant deadline = clock_->now() + settings_.timeout;
@@ -74,12 +70,6 @@ Session Session::over(AdminNetwork& network, ClientSettings settings,
   ClientOptions options{.endpoints = session.settings_.endpoints, .admin_network = &network};
   session.client_ = std::make_unique<Client>(std::move(options), *session.clock_, system_entropy());
   return session;
-}
-
-void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put) {
-  constexpr auto kLifeMax = std::chrono::hours(24 * 365 * 100);  // That fits a Duration.
-  put->expires_at = instant;
-  put->ttl = std::clamp<std::chrono::microseconds>(instant - now, 1us, kLifeMax);
 }
 
 }  // namespace kv

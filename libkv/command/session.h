@@ -9,6 +9,7 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/client_options.h"
+#include "libkv/cli/line_source.h"
 #include "libkv/client/client.h"
 
 namespace kv {
@@ -30,6 +31,8 @@ class Session {
   Client& client() { return *client_; }
   Clock& clock() { return *clock_; }
   const ClientSettings& settings() const { return settings_; }
+  /// The cluster is known once it has answered a request.
+  KeyspaceName origin() const { return {client_->cluster(), settings_.keyspace}; }
   void use_keyspace(std::string name) { settings_.keyspace = std::move(name); }
 
   /// A get, put or scan of this session's keyspace and timeout, its other fields unset.
@@ -40,9 +43,6 @@ class Session {
     request.time_left = settings_.timeout;
     return request;
   }
-
-  /// The put's value is to expire at this instant.
-  void expire_at(WallTime instant, msg::ClientPut* put) const;
 
   /// Returns the cluster's time, by which values expire. The first call asks a coordinator.
   /// Errors: unavailable, if the time is disputed or no coordinator answers within the timeout.
@@ -58,8 +58,5 @@ class Session {
   std::unique_ptr<Client> client_;
   std::optional<std::chrono::microseconds> clock_offset_;  ///< The cluster's time less this host's.
 };
-
-/// Makes the put's value expire at `instant`.
-void set_expiry(WallTime instant, WallTime now, msg::ClientPut* put);
 
 }  // namespace kv

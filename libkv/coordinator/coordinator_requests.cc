@@ -5,6 +5,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/coordinator_service.h"
+#include "libkv/coordinator/plan/value_expiry.h"
 
 namespace kv {
 
@@ -22,13 +23,6 @@ bool needs_admission(const Request& request, bool is_from_member) {
   if constexpr (requires { request.watch; }) return request.watch.watcher == 0;
   if constexpr (requires { request.handed_on; }) return !request.handed_on || !is_from_member;
   return true;
-}
-
-/// True if the put sets an expiry, or if its timestamp decides whether it wins.
-bool needs_time(const msg::ClientPut& put, const Keyspace& keyspace) {
-  const bool expires = put.ttl != Duration::zero() || put.expires_at != WallTime() ||
-                       keyspace.ttl != Duration::zero();
-  return keyspace.last_write_wins || (expires && !put.tombstone);
 }
 
 }  // namespace
@@ -176,7 +170,9 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
     return no("a value of " + std::to_string(request.value.size()) +
               " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
               " (value_bytes_max)");
-  if (watch_.clock().is_disputed() && needs_time(request, keyspace))
+  if (!request.tombstone) resolve_expiry(keyspace, &request);
+  const bool needs_time = keyspace.last_write_wins || (!request.tombstone && will_expire(request));
+  if (watch_.clock().is_disputed() && needs_time)
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
   if (keyspace.kind == KeyspaceKind::cp)
     return take(cp_.put(client, std::move(request), keyspace, now), now);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "libkv/coordinator/plan/value_expiry.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv {
@@ -31,7 +32,6 @@ LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& req
       request.version = *version;
     }
   }
-  if (!request.tombstone && request.ttl == Duration::zero()) request.ttl = keyspace.ttl;
   if (request.w != 0)
     return invalid("W cannot be set in a cp keyspace: writes always need a majority");
   return join_rounds(client, RegisterRequest(std::move(request), now), keyspace, now);
@@ -73,10 +73,9 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
     return no(Answer::denied, read_only_text(keyspace.name));
   if (writes(request) && request.put.client == 0)
     return no(Answer::invalid, "a transaction that writes needs a put id");
-  const auto expires = [&](const msg::TxnKey& key) {
-    return key.action == msg::TxnAction::put &&
-           (key.ttl != Duration::zero() || key.expires_at != WallTime() ||
-            keyspace.ttl != Duration::zero());
+  for (msg::TxnKey& key : request.keys) resolve_expiry(keyspace, &key);
+  const auto expires = [](const msg::TxnKey& key) {
+    return key.action == msg::TxnAction::put && will_expire(key);
   };
   if (at.disputed && std::ranges::any_of(request.keys, expires))
     return no(Answer::unavailable, kTimeIsDisputed);

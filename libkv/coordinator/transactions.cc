@@ -40,8 +40,6 @@ void Transactions::start(Running running, const Moment& at) {
 
 void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& keyspace,
                          const Moment& at) {
-  for (msg::TxnKey& each : request.keys)
-    if (each.ttl == Duration::zero()) each.ttl = keyspace.ttl;
   const size_t bytes = transaction_bytes(request);
   // Those that have their turn may be waiting for the locks that this one continues.
   const bool has_turn = !writes(request) || request.continues != PutId() ||

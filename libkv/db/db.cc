@@ -22,8 +22,10 @@ namespace kv {
 namespace {
 
 Result<ClientSettings> settings_of(const Db::Options& options) {
-  ClientFlags flags{
-      .config = options.config, .endpoint = options.endpoint, .keyspace = options.keyspace};
+  ClientFlags flags{.config = options.config,
+                    .endpoint = options.endpoint,
+                    .keyspace = options.keyspace,
+                    .is_service = true};
   if (options.timeout) flags.timeout = std::to_string(options.timeout->count()) + "ms";
   Result<ClientSettings> settings = load_client_settings(flags);
   // The message names a command's flag, and each option has the name of its flag.
@@ -32,13 +34,13 @@ Result<ClientSettings> settings_of(const Db::Options& options) {
   return settings;
 }
 
-Result<Duration> checked_ttl(const Db::Ttl& ttl) {
-  if (!ttl) return Duration::zero();
+Result<ExpiryOptions> expiry_for(const Db::Ttl& ttl) {
+  if (!ttl || ttl == Db::kNoExpiry) return ExpiryOptions{.never = ttl.has_value()};
   // Without the clamp, the conversion to nanoseconds could overflow.
   constexpr auto kTooLong = std::chrono::ceil<std::chrono::milliseconds>(kTtlMax) + 1ms;
   const Duration time = std::clamp(*ttl, 0ms, kTooLong);
   KV_TRY(check_ttl("ttl", time));
-  return time;
+  return ExpiryOptions{time};
 }
 
 /// A coordinator closes the connection on an oversized frame, which would look like an outage.
@@ -93,7 +95,7 @@ Result<bool> visit_page(const msg::ScanDone& page, const Db::ScanOptions& option
 /// Runs `change` on the snapshot's values, and returns the transaction that stores its edits.
 Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& snapshot,
                                           const std::function<Status(Db::Values&)>& change,
-                                          Duration ttl) {
+                                          const ExpiryOptions& expiry) {
   Db::Values values;
   for (const msg::KeyRecord& row : snapshot) values.emplace(row.key.view(), only_value(row.record));
   KV_TRY(change(values));
@@ -103,7 +105,7 @@ Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& sna
     if (!entry)
       return fail(ErrorKind::invalid,
                   printable(row.key.view()) + ": was erased: assign std::nullopt to delete a key");
-    edits.push_back(change_of_snapshot(row, std::move(entry.mapped()), ttl));
+    edits.push_back(change_of_snapshot(row, std::move(entry.mapped()), expiry));
   }
   if (values.empty()) return edits;
   return fail(ErrorKind::invalid, printable(values.begin()->first) +
@@ -146,8 +148,8 @@ class Db::Call {
   }
 
   /// Deletes the key if there is no value. With `replaced`, it replaces only that record.
-  Status write(std::string_view key, std::optional<std::string_view> value, Duration ttl,
-               const Record* replaced = nullptr) {
+  Status write(std::string_view key, std::optional<std::string_view> value,
+               const ExpiryOptions& expiry, const Record* replaced = nullptr) {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto put = request<msg::ClientPut>();
     put.key = SharedBytes::copy_of(key);
@@ -155,7 +157,8 @@ class Db::Call {
     if (value) {
       KV_TRY(check_size("value", *value, limits::value_bytes_max_ceiling));
       put.value = SharedBytes::copy_of(*value);
-      put.ttl = ttl;
+      set_expiry_of_edit(expiry, replaced != nullptr ? *replaced : Record(), Renewal::by_keyspace,
+                         &put);
     }
     if (replaced != nullptr) restrict_to(*replaced, &put);
     return status_of(std::get<msg::PutDone>(client_.run(std::move(put))));
@@ -164,13 +167,13 @@ class Db::Call {
   /// Retries only after a conflict, which the Client reports only if no attempt was stored.
   Result<Value> read_modify_write(std::string_view key, const Ttl& ttl,
                                   const std::function<Result<Value>(const Record&)>& change) {
-    KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
+    KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
     ConflictPause pause = conflict_pause();
     do {
       KV_ASSIGN(const Record record, read(key));
       KV_ASSIGN(Value value, change(record));
       if (!value && record.siblings.empty()) return value;
-      const Status stored = write(key, value, lifetime, &record);
+      const Status stored = write(key, value, expiry, &record);
       if (stored) return value;
       if (stored.error().kind != ErrorKind::conflict) return fail(stored.error());
     } while (pause.wait());
@@ -238,13 +241,20 @@ Result<std::vector<std::string>> Db::get_all(std::string_view key) const {
   return all_values(record);
 }
 
+Result<Db::Expiry> Db::get_expiry(std::string_view key) const {
+  KV_ASSIGN(const Record record, Call(*this).read(key));
+  if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
+  const std::optional<WallTime> expiry = last_expiry(record);
+  return expiry ? Expiry(std::in_place, expiry->time_since_epoch()) : Expiry();
+}
+
 Status Db::put(std::string_view key, std::string_view value, Ttl ttl) const {
-  KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
-  return Call(*this).write(key, value, lifetime);
+  KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+  return Call(*this).write(key, value, expiry);
 }
 
 Status Db::remove(std::string_view key) const {
-  return Call(*this).write(key, std::nullopt, Duration::zero());
+  return Call(*this).write(key, std::nullopt, {});
 }
 
 Result<Db::Value> Db::update(std::string_view key,
@@ -287,7 +297,7 @@ Status Db::scan(const ScanOptions& options,
 
 Status Db::transact(const std::vector<std::string>& keys,
                     const std::function<Status(Values&)>& change, Ttl ttl) const {
-  KV_ASSIGN(const Duration lifetime, checked_ttl(ttl));
+  KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
   Call call(*this);
   auto read = call.request<msg::ClientTxn>();
   for (const std::string& key : keys) read.keys.push_back({.key = SharedBytes::copy_of(key)});
@@ -295,7 +305,7 @@ Status Db::transact(const std::vector<std::string>& keys,
   do {
     KV_ASSIGN(const auto snapshot, call.transact(read));
     auto commit = call.request<msg::ClientTxn>();
-    KV_ASSIGN(commit.keys, edits_of(snapshot, change, lifetime));
+    KV_ASSIGN(commit.keys, edits_of(snapshot, change, expiry));
     if (!writes(commit)) return {};
     const auto committed = call.transact(std::move(commit));
     if (committed) return {};

@@ -12,7 +12,7 @@
 // Errors. A Result or Status is true on success, like std::expected. Otherwise error().what is a
 // message for a person, and error().kind is one of these values of kv::ErrorKind:
 //
-//   not_found    The key does not exist. Only get() returns this.
+//   not_found    The key does not exist. Only get() and get_expiry() return this.
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
 //   conflict     The key has siblings, or others kept changing it. Nothing was stored.
@@ -75,9 +75,14 @@ class Db {
     bool siblings = false;   ///< Visit a key once for each of its siblings.
   };
 
-  /// A written value expires after this time, which must be positive. Without one it gets the
-  /// keyspace's time to live, if any. It never inherits the expiry of the value that it replaces.
+  /// A written value expires after this time, which must be positive, or never with kNoExpiry.
+  /// Without one, a put or a new key gets the keyspace's time to live, if any. update(), merge()
+  /// and transact() keep a value's expiry, also "never". In a keyspace with a time to live, they
+  /// renew a value that expires.
   using Ttl = std::optional<std::chrono::milliseconds>;
+  static constexpr Ttl kNoExpiry = std::chrono::milliseconds::max();
+  /// When a value expires by the cluster's time, or std::nullopt if it never does.
+  using Expiry = std::optional<std::chrono::system_clock::time_point>;
   /// A key's value, or std::nullopt if the key does not exist.
   using Value = std::optional<std::string>;
   using Values = std::map<std::string, Value>;
@@ -95,6 +100,9 @@ class Db {
 
   /// Returns all of the key's siblings, or an empty vector if the key does not exist.
   [[nodiscard]] Result<std::vector<std::string>> get_all(std::string_view key) const;
+
+  /// Returns when the key's value expires, or the last of its siblings. Errors: not_found.
+  [[nodiscard]] Result<Expiry> get_expiry(std::string_view key) const;
 
   /// Replaces what the key holds, including its siblings.
   ///

@@ -1,8 +1,9 @@
 #include "libkv/frontend/put_ttl.h"
 
+#include <algorithm>
 #include <chrono>
-#include <ctime>
 
+#include "libkv/cli/time_argument.h"
 #include "libkv/cli/units.h"
 #include "libkv/model/ttl.h"
 
@@ -21,19 +22,29 @@ Duration carried_ttl(const std::optional<Duration>& ttl) {
   return std::chrono::ceil<std::chrono::microseconds>(ttl.value_or(Duration::zero()));
 }
 
+Status check_expiry_options(const ExpiryOptions& options, const std::string& prefix) {
+  if (options.ttl && options.never)
+    return fail(ErrorKind::invalid, prefix + "ttl and " + prefix + "no-expiry exclude each other");
+  return check_ttl(prefix + "ttl", options.ttl);
+}
+
+std::optional<WallTime> last_expiry(const Record& record) {
+  std::optional<WallTime> expiry = WallTime::min();
+  for (const Sibling& sibling : record.siblings)
+    expiry = expiry && sibling.expiry ? std::max(expiry, sibling.expiry) : std::nullopt;
+  return expiry;
+}
+
 Result<WallTime> parse_expiry(std::string_view text) {
-  const std::string whole(text);
-  std::tm parts{};
-  const char* rest = ::strptime(whole.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  const std::string end = rest != nullptr ? rest : "";
-  const bool has_fraction = end.size() > 2 && end.front() == '.' && end.back() == 'Z';
-  std::string fraction = has_fraction ? end.substr(1, end.size() - 2) : "";
-  fraction.resize(6, '0');
-  const Result<uint64_t> microseconds = parse_number(fraction);
-  // 1970 stands for no expiry in a put, and a Duration ends in 2262.
-  if ((end != "Z" && !has_fraction) || !microseconds || parts.tm_year < 71 || parts.tm_year > 300)
-    return fail(ErrorKind::invalid, "expiry: not an instant such as \"2027-01-31T12:00:00Z\"");
-  return wall_time_of(int64_t{::timegm(&parts)} * 1'000'000 + static_cast<int64_t>(*microseconds));
+  // The time until an expiry must fit into a Duration.
+  constexpr WallTime kLatest{
+      std::chrono::sys_days(std::chrono::year(2201) / 1 / 1).time_since_epoch()};
+  const Result<WallTime> expiry = parse_instant(std::string(text));
+  if (!expiry) return fail(ErrorKind::invalid, "expiry: " + expiry.error().what);
+  if (*expiry >= kLatest)
+    return fail(ErrorKind::invalid,
+                "expiry: is after the year 2200: leave it out for a value that never expires");
+  return std::max(*expiry, WallTime(1us));  // 1970 stands for no expiry in a put.
 }
 
 Result<Duration> parse_ttl(std::string_view text) {

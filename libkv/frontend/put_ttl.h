@@ -1,4 +1,5 @@
-// The time to live of a put: of --ttl, or of a record's "ttl". Pure.
+// The expiry that a client asks for: by an option, by a record's fields, or by editing a value. In
+// the templates, `Write` is a msg::ClientPut or a msg::TxnKey. Pure.
 #pragma once
 
 #include <optional>
@@ -7,6 +8,7 @@
 
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
+#include "libkv/model/record.h"
 
 namespace kv {
 
@@ -17,11 +19,44 @@ Status check_ttl(const std::string& name, const std::optional<Duration>& ttl);
 /// short time does not become none.
 Duration carried_ttl(const std::optional<Duration>& ttl);
 
-/// A put without an expiry gets its keyspace's time to live. This one stands for none: the year
-/// 2100.
+/// What --ttl and --no-expiry ask for.
+struct ExpiryOptions {
+  std::optional<Duration> ttl = {};
+  bool never = false;
+
+  bool is_set() const { return ttl || never; }
+};
+
+/// `prefix` is "--" or "?". Errors: invalid.
+Status check_expiry_options(const ExpiryOptions& options, const std::string& prefix = "--");
+
+/// A coordinator of 0.6.0 stores this time, the year 2100, for a value that must never expire.
 inline constexpr WallTime kNeverExpires{4'102'444'800s};
 
-/// Reads an instant as time_text() writes it; the fraction may be missing. Errors: invalid.
+/// Returns when the last sibling expires; none if one never does.
+std::optional<WallTime> last_expiry(const Record& record);
+
+template <typename Write>
+void set_expiry(const ExpiryOptions& options, Write* write) {
+  write->ttl = carried_ttl(options.ttl);
+  write->never_expires = options.never;
+  if (options.never) write->expires_at = kNeverExpires;
+}
+
+/// Says whether an edit starts the keyspace's time to live again for a value that expires.
+enum class Renewal : uint8_t { none, by_keyspace };
+
+/// Unless the options are set, the write keeps the expiry of the values that were read.
+template <typename Write>
+void set_expiry_of_edit(const ExpiryOptions& options, const Record& read, Renewal renewal,
+                        Write* write) {
+  if (options.is_set() || read.siblings.empty()) return set_expiry(options, write);
+  const std::optional<WallTime> expiry = last_expiry(read);
+  write->never_expires = !expiry;
+  if (expiry) (renewal == Renewal::none ? write->expires_at : write->earlier_expiry) = *expiry;
+}
+
+/// Reads a record's "expiry". Errors: invalid.
 Result<WallTime> parse_expiry(std::string_view text);
 
 /// As carried_ttl(), of a record's "ttl": `30m`. Errors: invalid.

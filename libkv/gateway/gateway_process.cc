@@ -46,7 +46,8 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   KV_TRY(check_gateway_key(settings));
   // In a command, this variable overrides the client's key.
   if (!KV_PLANTED(gateway_takes_cluster_key)) ::unsetenv("KV_KEY_FILE");
-  KV_ASSIGN(Session session, Session::open_for_gateway({.config = flags.daemon.config}));
+  KV_ASSIGN(Session session,
+            Session::open_for_gateway({.config = flags.daemon.config, .is_service = true}));
   if (session.settings().timeout < 10ms)
     return fail(ErrorKind::invalid, "client.timeout must be at least 10ms");
   session.client().learn_ring_now();

@@ -109,6 +109,31 @@ has_keys() {
   await 30 has_keys 'long read'
 }
 
+edit_all() {
+  db add count 1 "$@"
+  db join joined "$@"
+  db transfer a b read "$@"
+}
+
+expiries() {
+  for key in count joined a; do db get_expiry "$key"; done | uniq | xargs
+}
+
+@test "an edit keeps the expiry, also never, and renews it in a keyspace with a ttl" {
+  use_shared_cluster
+  use_cp_keyspace
+  fails_with not_found get_expiry count
+  printf '{"key":"%s","value":"100","expiry":"2051-01-31T12:00:00Z"}\n' count joined a | kv-put --jsonl
+  edit_all
+  assert_equal "$(expiries)" "$(date -d 2051-01-31T12:00:00Z +%s)"
+  kv-keyspace alter "$KV_KEYSPACE" --ttl 1h
+  edit_all
+  (($(db get_expiry count) <= EPOCHSECONDS + 3601))
+  edit_all ttl=never
+  edit_all
+  assert_equal "$(expiries)" '(none)'
+}
+
 @test "a scan crosses pages, keeps to its range, stops early, and reports a failed page" {
   use_shared_cluster
   seq -w 9000 | sed 's/.*/&\tv&/' >pairs

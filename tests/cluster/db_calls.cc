@@ -4,7 +4,7 @@
 //
 // The options are those of Db::open() and Db::scan(), and these:
 //
-//   ttl=MS         the time to live
+//   ttl=MS         the time to live, or `never`
 //   in=KEYSPACE    calls with_keyspace()
 //   during=CMD     each callback runs this shell command, and gives up if it fails
 //   threads=N      N threads share the Db, and each makes the call
@@ -39,7 +39,9 @@ struct Arguments {
     if (!options.contains(name)) return std::nullopt;
     return static_cast<T>(std::stol(options.at(name)));
   }
-  Db::Ttl ttl() const { return number<std::chrono::milliseconds>("ttl"); }
+  Db::Ttl ttl() const {
+    return text("ttl") == "never" ? Db::kNoExpiry : number<std::chrono::milliseconds>("ttl");
+  }
 };
 
 Status run_hook(const Arguments& arguments) {
@@ -115,6 +117,11 @@ Status call(const Db& db, const Arguments& arguments) {
   if (name == "get") return db.get(key).map([](const std::string& value) { std::cout << value; });
   if (name == "get_all")
     return db.get_all(key).map([](const auto& all) { std::ranges::for_each(all, print_line); });
+  if (name == "get_expiry")
+    return db.get_expiry(key).map([](const Db::Expiry& expiry) {
+      print_line(expiry ? Db::Value(std::to_string(std::chrono::system_clock::to_time_t(*expiry)))
+                        : Db::Value());
+    });
   if (name == "put") return db.put(key, arguments.words.at(2), arguments.ttl());
   if (name == "put_stdin")
     return db.put(key, std::string(std::istreambuf_iterator<char>(std::cin), {}));

@@ -68,10 +68,33 @@ records() {
   post 204 "/v1/$cp/" again
   assert_equal "$(kv-get --keyspace "$cp" repeated)" new
   kv-scan --keyspace "$cp" --prefix unused --jsonl --expiry >expiring
+  post 204 "/v1/$ap/?no-expiry" expiring
+  assert_equal "$(kv-scan --prefix unused --jsonl | jq .expiry)" null
   post 204 "/v1/$ap/" expiring
-  [[ $(header kv-warning) == *keep-expiry* ]]
-  post 204 "/v1/$ap/?keep-expiry" expiring
   assert_equal "$(kv-scan --prefix unused --jsonl --expiry | jq .expiry)" "$(jq -e .expiry expiring)"
+}
+
+@test "additions and loads keep an expiry, also never, and copied siblings replace a key's values" {
+  use_http 1
+  kv-keyspace alter "$cp" --ttl 1h
+  expect 204 "/v1/$cp/n?no-expiry" -X PUT -d 1
+  post 200 "/v1/$cp/n?add=1" /dev/null
+  expect 200 "/v1/$cp/n"
+  assert_equal "$(<body) $(header kv-expiry)" '2 '
+  echo '{"key":"n","value":"3","expiry":"2001-01-01T00:00:00Z"}' >passed
+  post 422 "/v1/$cp/" passed
+  { cat passed && echo '{"key":"n","value":"4"}' && sed s/3/5/ passed; } >lines
+  post 422 "/v1/$cp/" lines
+  assert_equal "$(jq -r .value body)" 5
+  post 204 "/v1/$cp/?keep-expiry" passed
+  expect 404 "/v1/$cp/n"
+
+  kv-put from a && kv-put --sibling from b && kv-put to old
+  expect 300 "/v1/$ap/from"
+  jq -c '.key = "to"' body >copied
+  start_http fresh 30s
+  post 204 "/v1/$ap/" copied
+  assert_equal "$(kv-get --siblings to | jq -r .value | sort | xargs)" 'a b'
 }
 
 @test "a bulk load that is refused as a whole stores nothing" {

@@ -462,10 +462,9 @@ saves_nothing() {
     .[0].size == 1 and .[1].expiry == null and
     (.[0].expiry | seconds) - (.[0].timestamp | seconds) == 3600' out >/dev/null ||
     fail "$(<out)"
-  # A copy does not expire by itself: kv-scan(1) and kv-put(1) say so.
   kv-keyspace create "$KV_KEYSPACE-copy" >/dev/null
   kv-get --meta long | kv-put --jsonl --keyspace "$KV_KEYSPACE-copy" 2>err
-  assert_equal "$(kv-get --meta --keyspace "$KV_KEYSPACE-copy" long | jq .expiry)" null
+  assert_equal "$(kv-get --meta --keyspace "$KV_KEYSPACE-copy" long | jq .expiry)" "$(kv-get --meta long | jq .expiry)"
   key_is v long
   kv-put --ttl 1s short v
   printf 'stream\tv\n' | kv-put --tsv --ttl 1s 2>err
@@ -585,7 +584,7 @@ END
   local at
   at=$(<position)
   assert [ "$at" -le 10000 ]
-  assert_exit 0 kv-put --tsv --resume position --rejects rejects <lines
+  assert_exit 0 kv-put --tsv --resume position --keep-position --rejects rejects <lines
   grep -q "read $count, skipped $at," err
   assert_equal "$(<position)" "$count"
   kv-scan --tsv | cmp - lines
@@ -706,316 +705,12 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   assert_equal "$(<shown)" $'slow\tvalue\nslow\tvalue'
 }
 
-@test "the rejects file is not the input" {
-  use_shared_cluster 1 --partitions 8
-  printf '{"key":"k","value":"v"}\n' >bad
-  assert_exit 2 kv-put --jsonl --rejects bad <bad
-  assert_exit 2 kv-del --prefix k --yes --rejects bad <bad
-  assert_equal "$(<bad)" '{"key":"k","value":"v"}'
-  assert_exit 0 kv-put --jsonl --rejects other <bad
-}
-
-# Starts the command line $1 with its output on descriptor 7, and waits until it has written.
-start_producer() {
-  exec 7< <(bash -c "$1" 3>&-)
-  await 30 read -r -t 0 -u 7
-}
-
-@test "a pipeline that is still reading the rejects file gets all of its records" {
-  use_shared_cluster 1 --partitions 8
-  # The file is far larger than the pipes' buffers, so most of it is unread when the command begins.
-  jq -nc 'range(2000) | {record: ., key: "k\(.)", value: ("v" * 1500)}' >original
-  local producer
-  for producer in 'cat bad' 'cat <>bad' 'cat bad | grep k | jq -c .' 'cat <(cat bad)' 'cat <&9'; do
-    cp original bad
-    chmod 640 bad
-    exec 9<bad
-    start_producer "$producer"
-    assert_exit 0 kv-put --jsonl --rejects bad <&7
-    exec 7<&- 9<&-
-    grep -q 'read 2000, stored 2000' err
-    assert_equal "$(stat -c '%s %a' bad)" '0 640'
-    cmp original .bad.old-*
-    rm .bad.old-*
-  done
-
-  # A resumed run appends, but is not fed its own rejects.
-  cp original bad
-  echo 1 >position
-  start_producer 'cat bad'
-  assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad --resume position <&7
-  exec 7<&-
-  assert_equal "$(wc -l <bad)" 3999
-  head -n 2000 bad | cmp - original
-
-  # This producer has read all of the file, and looks for more once the first reject is written.
-  head -n 1 original >bad
-  exec 7< <(exec 3>&- 9<bad && cat <&9 && await 30 grep -q reason bad && cat <&9)
-  exec 7< <(exec cat <&7 3>&-)
-  await 30 read -r -t 0 -u 7
-  assert_exit 2 kv-put --jsonl --keyspace "$KV_KEYSPACE-late" --rejects bad <&7
-  exec 7<&-
-  assert_equal "$(wc -l <bad)" 1
-}
-
-@test "a key is not cut short if the rejects file feeds a socket" {
-  use_shared_cluster 1 --partitions 8
-  seq -f '{"record":1,"key":"user:%09g"}' 100000 >bad
-  assert_exit 0 python3 -c '
-import socket, subprocess, sys
-ours, theirs = socket.socketpair()
-subprocess.Popen(["cut", "-d", chr(34), "-f6", "bad"], stdout=theirs)
-theirs.close()
-ours.recv(1, socket.MSG_PEEK)
-sys.exit(subprocess.call(["kv-del", "-", "--rejects", "bad"], stdin=ours))'
-  grep -q 'read 100000, deleted 100000' err
-}
-
-@test "a rejects file that feeds the pipe and cannot be replaced is refused" {
-  use_shared_cluster 1 --partitions 8
-  seq -f 'user:%09g' 100000 | tee original >bad
-  start_producer 'cat bad'
-  assert_exit 2 kv-del - --rejects /dev/fd/9 <&7 9>>bad
-  exec 7<&-
-  assert_message 'the rejects file may be the input'
-  cmp original bad
-  assert_equal "$(find . -name '.bad.*')" ''
-}
-
-# delete_beside_hidden_reader FILE PRODUCER: pipes the keys of FILE to kv-del. In the command line PRODUCER, `hidden`
-# prints half of FILE, and the rest once that path is empty. kv-del may not inspect it, as if it ran under sudo.
-delete_beside_hidden_reader() {
-  local unprivileged=()
-  ((EUID != 0)) || unprivileged=(setpriv --bounding-set '-sys_ptrace,-dac_override,-dac_read_search')
-  cat >hidden <<'EOF'
-#!/usr/bin/env python3
-import ctypes, os, time
-PR_SET_DUMPABLE = 4
-ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)
-path = os.environ["FILE"]
-with open(path, "rb", buffering=0) as file:
-    os.write(1, file.read(os.path.getsize(path) // 2))
-    open("begun", "w").close()
-    deadline = time.monotonic() + 30
-    while os.path.getsize(path) and not os.path.exists("ended") and time.monotonic() < deadline:
-        time.sleep(0.02)
-    os.write(1, file.read())
-EOF
-  chmod +x hidden
-  rm -f begun ended
-  export -f await
-  # shellcheck disable=SC2016 # The inner shell expands these.
-  FILE=$1 PATH=$PWD:$PATH "${unprivileged[@]}" bash -c "$2"' | {
-    trap "touch ended" EXIT
-    await 30 test -e begun &&
-      kv-del - --rejects "$FILE"
-  }' </dev/null
-}
-
-@test "a key is not cut short under a reader of the rejects file that cannot be inspected" {
-  use_shared_cluster 1 --partitions 8
-  local producer
-  for producer in hidden 'hidden | cat' '{ hidden; true; }' 'hidden | cat /dev/fd/5 5<&0 </dev/null'; do
-    seq -f 'user:%060g' 3 >bad
-    # Neither a lock nor a process that is seen to have the file open keeps it in place.
-    exec 9<bad
-    flock 9
-    assert_exit 0 delete_beside_hidden_reader bad "$producer"
-    exec 9<&-
-    grep -q 'read 3, deleted 3' err
-  done
-
-  # The filter's stdin is a pipe that kv-del may not open, as if root had made it.
-  seq -f 'user:%060g' 3 >bad
-  assert_exit 0 delete_beside_hidden_reader bad 'hidden | { chmod 0 /proc/self/fd/0 && exec cat; }' 9<bad
-  grep -q 'read 3, deleted 3' err
-
-  # This name is too long for a new file beside it.
-  local long
-  long=$(printf '%0250d' 0)
-  seq -f 'user:%060g' 3 | tee original >"$long"
-  TMPDIR=$PWD assert_exit 2 delete_beside_hidden_reader "$long" 'hidden 2>/dev/null'
-  assert_message 'may be the input, and cannot be replaced'
-  cmp original "$long"
-}
-
-@test "a program that reads the rejects file and starts the command is not cut off" {
-  use_shared_cluster 1 --partitions 8
-  seq -f '{"record":1,"key":"user:%060g"}' 300 | tee original >bad
-  exec 9<bad
-  read -r -u 9
-  assert_exit 0 kv-del - --rejects bad < <(echo k && await 30 test ! -s bad && cut -d '"' -f 6 <&9)
-  exec 9<&-
-  grep -q 'read 300, deleted 300' err
-
-  # This one reads the file without moving its offset, and does not write to the command through its stdout.
-  local channel
-  for channel in pipe socket filter client; do
-    head -n 1 original >bad
-    assert_exit 2 python3 -c '
-import os, socket, subprocess, sys
-theirs, ours = os.pipe() if sys.argv[1] == "pipe" else [end.detach() for end in socket.socketpair()]
-with open("bad", "rb") as file:
-    os.pread(file.fileno(), 1000, 0)
-    relay = "import os\nwhile data := os.read(5, 4096): os.write(1, data)"
-    client = f"python3 -c \"{relay}\" 5<&0 </dev/null |"
-    start = {"filter": "cat |", "client": client}.get(sys.argv[1], "exec")
-    command = subprocess.Popen(f"{start} kv-put --tsv --rejects bad", shell=True, stdin=theirs)
-    # This is more than the channel holds, so the command has begun when the call returns.
-    os.write(ours, (b"no tab" * 100 + b"\n") * 3000)
-    os.close(ours)
-    code = command.wait()
-    sys.exit(99 if b"reason" in file.read() else code)' "$channel"
-  done
-}
-
-# with_unseen_user open|lock FILE COMMAND…: runs the command while FILE is open in a way that /proc does not show.
-with_unseen_user() {
-  python3 -c '
-import fcntl, socket, subprocess, sys
-sender, receiver = socket.socketpair()
-with open(sys.argv[2]) as file:
-    if sys.argv[1] == "lock":
-        fcntl.flock(file, fcntl.LOCK_SH)
-    socket.send_fds(sender, [b"x"], [file.fileno()])
-sys.exit(subprocess.call(sys.argv[3:]))' "$@"
-}
-
-@test "a rejects file keeps its lock, links and owner under a process that cannot be seen" {
-  use_shared_cluster 1 --partitions 8
-  exec </dev/null
-  local inode
-  echo '{"record":1}' | tee original >bad
-  inode=$(stat -c %i bad)
-  assert_exit 2 with_unseen_user lock bad kv-put --tsv --rejects bad < <(echo 'no tab')
-  assert_equal "$(stat -c %i bad)" "$inode"
-  ln bad link
-  assert_exit 2 with_unseen_user open bad kv-put --tsv --rejects bad < <(echo 'no tab')
-  assert_equal "$(stat -c %i bad)" "$inode"
-  rm link
-
-  # Without these capabilities, root gets no lease on another user's file, and cannot keep its owner.
-  if ((EUID == 0)); then
-    chown 65534:65534 bad
-    assert_exit 0 setpriv --bounding-set -lease kv-del - --rejects bad < <(echo k)
-    cp original bad
-    assert_exit 0 with_unseen_user open bad setpriv --bounding-set -chown kv-del - --rejects bad < <(echo k)
-    assert_equal "$(stat -c '%i %s' bad)" "$inode 0"
-  fi
-
-  # A resumed run must not feed its own rejects to such a process.
-  cp original bad
-  echo 1 >position
-  assert_exit 2 with_unseen_user open bad kv-put --tsv --rejects bad --resume position < <(seq 2)
-  assert_not_equal "$(stat -c %i bad)" "$inode"
-  assert_equal "$(jq .record bad)" $'1\n2'
-}
-
-@test "a rejects file that no process has open is emptied in place, wherever the input comes from" {
-  use_shared_cluster 1 --partitions 8
-  seq 5000 >bad
-  ln bad link
-  assert_exit 2 python3 -c '
-import socket, subprocess, sys
-ours, theirs = socket.socketpair()
-ours.sendall(b"no tab\n")
-ours.close()
-sys.exit(subprocess.call(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs))'
-  assert_equal "$(jq -r .raw link)" 'no tab'
-}
-
-@test "a process that follows or locks the rejects file sees the new rejects" {
-  use_shared_cluster 1 --partitions 8
-  exec </dev/null
-  jq -nc 'range(2) | {record: .}' >bad
-  exec 8<bad 9<bad 6<bad
-  cat <&8
-  # The pipeline does not have this descriptor, which stands for a pager.
-  read -r -u 6
-  assert_exit 2 kv-put --tsv --rejects bad < <(exec 6<&- && await 30 test ! -s bad && echo 'no tab')
-  assert_equal "$(jq -r .raw <&9)" 'no tab'
-  exec 6<&- 8<&- 9<&-
-}
-
 @test "--resume retries a record that did not fit into the rejects file" {
   use_shared_cluster 1 --partitions 8
   seq -f 'no tab %g' 200 >lines
   assert_exit 8 bash -c 'trap "" XFSZ; ulimit -f 2; kv-put --tsv --rejects bad --resume position' <lines
   assert_exit 2 kv-put --tsv --rejects bad --resume position <lines
   jq -r .raw bad | cmp - lines
-}
-
-@test "the rejects of an earlier run are removed although the input is idle" {
-  use_shared_cluster 1 --partitions 8
-  echo earlier >bad
-  assert_exit 0 kv-put --tsv --rejects bad < <(await 30 test ! -s bad && printf 'k\tv\n')
-  assert_equal "$(kv-get k)" v
-}
-
-@test "the records of a rejects file are kept if the pipeline reads it too late" {
-  use_shared_cluster 1 --partitions 8
-  exec </dev/null
-  jq -nc 'range(200) | {key: "k\(.)", value: ("v" * 1500)}' | tee original >bad
-  assert_exit 0 kv-put --jsonl --rejects bad < <(echo '{"key":"new","value":"v"}' && await 30 test ! -s bad && cat bad)
-  local copy
-  copy=$(echo .bad.old-*)
-  grep -qF "now in $(pwd -P)/$copy:" err
-  assert_equal "$(stat -c %a "$copy")" 600
-
-  # Each run makes its own copy. A link and a descriptor name the same file.
-  ln -s bad link
-  echo second >bad
-  assert_exit 0 kv-del - --rejects link < <(echo new)
-  echo third >bad
-  assert_exit 0 kv-del --prefix new --yes --rejects /dev/fd/9 9>>bad < <(true)
-  cmp original "$copy"
-  rm "$copy"
-  assert_equal "$(sort .bad.old-*)" $'second\nthird'
-}
-
-@test "the records of a rejects file that was read whole outlast a kill" {
-  use_shared_cluster 1 --partitions 8
-  echo '{"key":"k","value":"v"}' | tee original >bad
-  mkfifo feed
-  exec 7<>feed
-  cat bad >&7
-  kv-put --jsonl --rejects bad <&7 2>err 3>&- &
-  await 30 test ! -s bad
-  kill -KILL $!
-  wait $! || true
-  exec 7<&-
-  cmp original .bad.old-*
-}
-
-@test "a rejects file is not copied if the input cannot come from it" {
-  use_shared_cluster 1 --partitions 8
-  printf 'k\tv\n' >pairs
-  echo earlier >bad
-  assert_exit 0 kv-put --tsv --rejects bad <pairs
-  assert_exit 0 kv-put --tsv --rejects bad --resume position < <(cat pairs)
-  echo earlier >bad
-  assert_exit 0 kv-put --tsv --rejects bad --resume position < <(cat pairs)
-  assert_equal "$(<bad)" earlier
-  assert_equal "$(find . -name '.bad.*')" ''
-}
-
-@test "a rejects file that cannot be copied is not emptied" {
-  use_shared_cluster 1 --partitions 8
-  jq -nc 'range(2000) | {record: .}' | tee original >bad
-  mkdir spare
-  TMPDIR=$PWD/spare assert_exit 8 bash -c 'trap "" XFSZ; ulimit -f 8; kv-put --tsv --rejects bad' < <(printf 'k\tv\n')
-  assert_message 'cannot save its earlier records'
-  cmp original bad
-  assert_equal "$(find . -name '.bad.*' -o -name 'kv-rejects.*')" ''
-  assert_exit 1 kv-get k
-
-  # This name is too long for a copy beside it.
-  local long
-  long=$(printf '%0250d' 0)
-  mv bad "$long"
-  TMPDIR=$PWD/spare assert_exit 0 kv-put --tsv --rejects "$long" < <(printf 'k\tv\n')
-  grep -qF "now in $PWD/spare/kv-rejects." err
-  cmp original spare/*
 }
 
 @test "the files of --resume are not the rejects file, nor another command's" {
@@ -1026,25 +721,24 @@ sys.exit(subprocess.call(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs))
     assert_exit 2 kv-put --jsonl --resume position --rejects "$name" <records
     assert_message '--resume writes this file'
   done
-  assert_exit 0 kv-put --jsonl --resume position <records
+  assert_exit 2 kv-put --jsonl --resume bad.partial --rejects bad <records
+  assert_exit 0 kv-put --jsonl --resume position --keep-position <records
   assert_exit 2 kv-del --jsonl --resume position <records
   assert_message 'belongs to a job of kv-put'
-  # Earlier releases saved no command.
-  sed -i 's/ kv-put$//' position.sum
   assert_exit 0 kv-put --jsonl --resume position <records
   grep -q 'skipped 1' err
 }
 
 @test "--resume saves the position while the input is idle" {
   use_shared_cluster 1 --partitions 8
-  assert_exit 0 kv-put --tsv --resume position < <(seq -f $'k%g\tv' 100 && await 30 grep -sqx 100 position && printf 'last\tv\n')
+  assert_exit 0 kv-put --tsv --resume position --keep-position < <(seq -f $'k%g\tv' 100 && await 30 grep -sqx 100 position && printf 'last\tv\n')
   assert_equal "$(<position)" 101
 }
 
-@test "kv-del warns if it takes rejected records for keys" {
+@test "kv-del does not take rejected records for keys" {
   use_shared_cluster 1 --partitions 8
   assert_exit 2 kv-del - --keyspace "$KV_KEYSPACE-late" --rejects bad <<<k
-  assert_exit 0 kv-del - <bad
+  assert_exit 2 kv-del - <bad
   grep -q 'use --jsonl to retry' err
 }
 
@@ -1079,7 +773,7 @@ sys.exit(subprocess.call(["kv-put", "--tsv", "--rejects", "bad"], stdin=theirs))
   assert_exit 2 kv-put --jsonl --keep-expiry --ttl 1s --keyspace "$KV_KEYSPACE-late" --rejects bad <records
   jq -e 'has("expiry") and (has("ttl") | not)' bad
   assert_exit 0 kv-put --jsonl <bad
-  grep -q -- '--keep-expiry stores it' err
+  assert_equal "$(kv-scan --jsonl --expiry | jq .expiry)" "$(jq .expiry records)"
 }
 
 @test "what is stored is its owner's alone" {

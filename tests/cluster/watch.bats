@@ -86,16 +86,18 @@ END
     $'{"event":"synced"}\n141'
 }
 
-@test "single keys report their expiry" {
+@test "keys and prefixes report an expiry" {
   use_shared_cluster 1 --partitions 4
   kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
   for KV_KEYSPACE in "$KV_KEYSPACE" "$KV_KEYSPACE-cp"; do
-    kv-put lease mine
-    start_watch lease
-    kv-put --ttl 500ms lease brief
-    await 30 has_line '{"event":"delete","key":"lease"}'
-    kill "$watcher"
-    wait "$watcher" || true
+    for target in lease --prefix=lea; do
+      kv-put lease mine
+      start_watch "$target"
+      kv-put --ttl 500ms lease brief
+      await 30 has_line '{"event":"delete","key":"lease"}'
+      kill "$watcher"
+      wait "$watcher" || true
+    done
   done
 }
 

@@ -24,10 +24,6 @@ void SimWatcher::check(const std::string& key, const Record& stored) {
   if (!is_synced_) return cluster().history().stale(key + ": its watcher is not synced");
   const auto mirrored = mirror_.find(key);
   auto held = mirrored != mirror_.end() ? mirrored->second : std::vector<Sibling>();
-  // Only a watch of named keys reports expiry (kv-watch(1)).
-  const WallTime now = true_wall_time(cluster().scheduler().now());
-  if (target_.keys.empty())
-    std::erase_if(held, [now](const Sibling& sibling) { return sibling.is_dead(now); });
   if (!std::ranges::equal(held, stored.siblings, {}, &Sibling::value, &Sibling::value))
     cluster().history().stale(key + ": a watcher's mirror differs from the store");
 }

@@ -210,19 +210,16 @@ Result<ExitCode> add_with_given_key(Session& session, const HeldMap& held,
   const auto added =
       change_map(session, held, messages, [&](const ClusterMap& map) -> Result<ClusterMap> {
         is_revoked = map.has_revoked(client.key);
-        if (!is_revoked || !options.if_absent) return with_client(map, client);
-        return fail(ErrorKind::invalid,
-                    "this key of client " + client.name +
-                        " was revoked, and is not added: make another with kv-access new-client");
+        if (!is_revoked || options.readmits) return with_client(map, client);
+        return fail(ErrorKind::invalid, "this key of client " + client.name +
+                                            " was revoked, and is not added: make another with "
+                                            "kv-access new-client, or use --readmit");
       });
-  if (is_revoked && options.if_absent) {
+  if (is_revoked && options.if_absent && !options.readmits) {
     messages.say("warning: " + added.error().what);
     return ExitCode::done;
   }
   KV_TRY(added);
-  if (is_revoked)
-    messages.say("warning: this key of client " + client.name +
-                 " had been revoked, and works again");
   return ExitCode::done;
 }
 

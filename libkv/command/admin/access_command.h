@@ -18,7 +18,7 @@ struct AccessOptions {
   std::optional<std::string> dc;          ///< The data centre whose coordinators come first.
   std::optional<std::string> public_key;  ///< Of a client whose file was made in advance.
   bool all_keyspaces = false;
-  bool if_absent = false;
+  bool if_absent = false, readmits = false;
   bool json = false;
 };
 

@@ -4,6 +4,7 @@
 
 #include "libkv/command/backup/backup_chain.h"
 #include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/file_mode.h"
 #include "libkv/command/keys/scan_command.h"
 #include "libkv/command/outcome.h"
 
@@ -45,9 +46,10 @@ Result<ExitCode> print_as_scan(KeySource& keys, RecordWriter& writer, const Mess
     for (const DumpedSibling& dumped : key->siblings) {
       Sibling sibling;
       sibling.value = dumped.value;
+      sibling.expiry = dumped.expiry;
       found.record.siblings.push_back(std::move(sibling));
     }
-    const Status shown = write_scanned(found, scan, writer);
+    const Status shown = write_scanned(found, scan, {}, writer);
     if (!shown && shown.error().kind != ErrorKind::conflict) return fail(shown.error());
     if (!shown) ++with_siblings;
   }
@@ -114,6 +116,7 @@ ExitCode run_dump(const DumpOptions& options, const ClientFlags& flags, const Me
                       "--r and --sloppy cannot be used with --from, which reads no replicas");
   if (!options.json_lines && ::isatty(STDOUT_FILENO) != 0)
     return tell_usage(messages, "stdout is a terminal, and a dump is binary: use kv-dump >FILE");
+  make_private_if_empty(STDOUT_FILENO);
   const auto run = options.json_lines ? print_backup : options.from ? dump_backup : dump_cluster;
   const Result<ExitCode> code = run(options, flags, messages);
   return code ? *code : tell_failure(messages, code.error());

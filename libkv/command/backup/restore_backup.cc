@@ -1,5 +1,6 @@
 #include "libkv/command/backup/restore_backup.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "libkv/base/contains.h"
@@ -10,6 +11,7 @@
 #include "libkv/command/backup/backup_directory.h"
 #include "libkv/command/backup/restore_plan.h"
 #include "libkv/command/bulk/key_scan.h"
+#include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/outcome.h"
 
 namespace kv {
@@ -27,7 +29,7 @@ Result<bool> has_no_keys(Session& session) {
 Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup& backup,
                                                  const ClusterMap& present,
                                                  const std::optional<std::string>& only,
-                                                 bool keeps_existing) {
+                                                 const RestoreOptions& options) {
   std::vector<KeyspaceStep> steps;
   for (const Keyspace& keyspace : backup.map.keyspaces) {
     if ((only && *only != keyspace.name) || !backup.saved.contains(keyspace.name)) continue;
@@ -35,22 +37,27 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
 
     KV_TRY(ChainVerifier().verify(backup, keyspace.name));
     session.use_keyspace(keyspace.name);
+    KV_ASSIGN(const bool is_empty, there != nullptr ? has_no_keys(session) : true);
     // A protected keyspace cannot be created anew, even if it is empty.
-    KV_ASSIGN(const bool is_empty,
-              there != nullptr && !there->is_protected ? has_no_keys(session) : false);
-    KV_ASSIGN(KeyspaceStep step, plan_keyspace(backup.map, keyspace.name, present, is_empty));
-    if (keeps_existing && step.action == KeyspaceStep::Action::alter) {
+    const bool is_replaceable = there != nullptr && is_empty && !there->is_protected;
+    KV_ASSIGN(KeyspaceStep step, plan_keyspace(backup.map, keyspace.name, present, is_replaceable));
+    step.has_keys = !is_empty;
+    const bool gets_settings = is_empty || options.restores_settings;
+    const bool differs = step.action == KeyspaceStep::Action::alter ||
+                         (there != nullptr && ((keyspace.is_protected && !there->is_protected) ||
+                                               keyspace.bytes_max > there->bytes_max));
+    if (!gets_settings && differs) {
       step.action = KeyspaceStep::Action::keep;
-      step.text = "keyspace " + keyspace.name + " exists, and keeps its settings";
+      step.text = "keyspace " + keyspace.name + " has keys, and keeps its settings" +
+                  " (--restore-settings gives it the backup's)";
     }
-    if (!keeps_existing && !is_empty && keyspace.kind == KeyspaceKind::cp && there != nullptr)
+    if (!options.keep_existing && !is_empty && keyspace.kind == KeyspaceKind::cp)
       step.text += "; locks and counters in it go back to the backup's values";
-    step.protects = keyspace.is_protected &&
-                    (there == nullptr || is_empty || (!keeps_existing && !there->is_protected));
+    step.protects =
+        keyspace.is_protected && gets_settings && (there == nullptr || !there->is_protected);
     if (step.protects) step.text += "; it becomes protected";
     const uint64_t present_limit = there != nullptr ? there->bytes_max : 0;
-    if (keyspace.bytes_max > present_limit && (there == nullptr || is_empty || !keeps_existing))
-      step.bytes_max = keyspace.bytes_max;
+    if (keyspace.bytes_max > present_limit && gets_settings) step.bytes_max = keyspace.bytes_max;
     if (step.action == KeyspaceStep::Action::replace) step.wanted.bytes_max = present_limit;
     if (step.bytes_max == 0 && keyspace.bytes_max != 0 && present_limit == 0)
       step.text +=
@@ -109,15 +116,31 @@ Status add_clients(Session& session, const std::vector<ClientAccess>& clients,
   return {};
 }
 
-ExitCode report_failed_keyspaces(const Backup& backup, const Messages& messages) {
+/// Returns `no` if the backup lacks a keyspace that is wanted, or may lack writes of one.
+ExitCode report_gaps(const Backup& backup, const std::optional<std::string>& only,
+                     const Messages& messages) {
   ExitCode code = ExitCode::done;
+  for (const auto& [name, saved] : backup.saved)
+    if (only.value_or(name) == name && saved.is_incomplete()) code = ExitCode::no;
   for (const auto& [name, why] : backup.omitted) {
-    if (why != Omission::failed) continue;
+    if (only || why != Omission::failed) continue;
     messages.say(omission_text(name, why) +
                  ": restore it with --keyspace from an earlier one (see kv-backup --list)");
     code = ExitCode::no;
   }
   return code;
+}
+
+/// A forgotten --keyspace must not set all keyspaces of a running cluster back.
+Result<bool> may_overwrite(const std::vector<KeyspaceStep>& steps, const Messages& messages) {
+  std::string names;
+  for (const KeyspaceStep& step : steps)
+    if (step.has_keys) names += (names.empty() ? "" : ", ") + step.wanted.name;
+  if (names.empty()) return true;
+  if (can_ask()) return agree(messages, "overwrite keys in " + names + "?");
+  return fail(ErrorKind::invalid, "this would overwrite keys in " + names +
+                                      ", and there is no terminal to ask: agree with --yes, or "
+                                      "restore less with --keyspace or --keep-existing");
 }
 
 }  // namespace
@@ -126,8 +149,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
                                 const std::optional<std::string>& only, const Messages& messages) {
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, only, !only}));
   KV_ASSIGN(const HeldMap held, held_map(session));
-  KV_ASSIGN(const auto steps,
-            plan_keyspaces(session, backup, held.map, only, options.keep_existing));
+  KV_ASSIGN(const auto steps, plan_keyspaces(session, backup, held.map, only, options));
   const ClientSteps clients = only ? ClientSteps() : plan_clients(backup.map, held.map);
   std::string plan = backup_title(backup) + ":\n";
   for (const KeyspaceStep& step : steps)
@@ -146,7 +168,14 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     if (!options.dry_run) return fail(ErrorKind::denied, read_only_text(there->name));
     messages.say(read_only_text(there->name));
   }
-  if (options.dry_run) return only ? ExitCode::done : report_failed_keyspaces(backup, messages);
+  if (options.dry_run) return report_gaps(backup, only, messages);
+  if (!only && !options.yes && !options.keep_existing) {
+    KV_ASSIGN(const bool is_agreed, may_overwrite(steps, messages));
+    if (!is_agreed) {
+      messages.say("nothing was restored");
+      return ExitCode::no;
+    }
+  }
 
   for (const KeyspaceStep& step : steps) {
     session.use_keyspace(step.wanted.name);
@@ -157,6 +186,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     const std::string& name = step.wanted.name;
     session.use_keyspace(name);
     RestoreOptions own = options;
+    own.keeps_position = true;  // Another keyspace may yet fail.
     const Result<bool> is_empty = has_no_keys(session);
     own.is_into_empty = is_empty.value_or(false);
     if (own.resume) {
@@ -172,12 +202,16 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, backup.map, messages));
-  for (const KeyspaceStep& step : steps)
-    for (const char* suffix : {".keys", ".keys.sum"})
-      if (code == ExitCode::done && options.resume)
-        static_cast<void>(std::remove((*options.resume + "." + step.wanted.name + suffix).c_str()));
-  if (code != ExitCode::done) messages.say(incomplete_restore_text(code));
-  return only ? code : combine(code, report_failed_keyspaces(backup, messages));
+  if (code == ExitCode::done && options.resume && !options.keeps_position)
+    for (const KeyspaceStep& step : steps)
+      KV_TRY(ResumeFile::remove(*options.resume + "." + step.wanted.name + ".keys"));
+  if (code != ExitCode::done) {
+    const bool lacks_limit = std::ranges::any_of(steps, &KeyspaceStep::bytes_max);
+    messages.say(incomplete_restore_text(code) +
+                 std::string(only || options.keep_existing ? "" : ", with --yes") +
+                 (lacks_limit ? ", and with --restore-settings to get the size limits" : ""));
+  }
+  return combine(code, report_gaps(backup, only, messages));
 }
 
 }  // namespace kv

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "libkv/base/contains.h"
 #include "libkv/command/backup/restore_backup.h"
 #include "libkv/command/backup/restore_range.h"
 #include "libkv/command/outcome.h"
@@ -14,12 +15,18 @@ Status check_restore_options(const RestoreOptions& options, const ClientFlags& f
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
   if (options.dry_run && !options.from) return usage("--dry-run needs --from");
   if ((options.as_of || options.is_range()) && !options.from)
-    return usage("--as-of, --prefix and --exact need --from");
+    return usage("--as-of, --key, --prefix and --exact need --from");
   if (!options.from && ::isatty(STDIN_FILENO) != 0)
     return usage("stdin is a terminal: give a dump with <FILE, or a backup with --from");
+  if (options.keeps_position && !options.resume) return usage("--keep-position needs --resume");
+  if (options.restores_settings && (!options.from || options.is_range()))
+    return usage("--restore-settings needs --from, without --key, --prefix or --exact");
   if (!options.is_range()) return {};
+  if (options.prefix && !options.keys.empty())
+    return usage("--key and --prefix exclude each other");
+  if (contains(options.keys, std::string())) return usage("--key is empty");
   if (!flags.keyspace)
-    return usage("--prefix and --exact need --keyspace, even for the default keyspace");
+    return usage("--key, --prefix and --exact need --keyspace, even for the default keyspace");
   // An unset variable in a script must not set a whole keyspace back.
   if (options.prefix && options.prefix->empty())
     return usage("--prefix is empty: to restore the whole keyspace, leave the option out");
@@ -27,7 +34,8 @@ Status check_restore_options(const RestoreOptions& options, const ClientFlags& f
     return usage("--exact and --keep-existing exclude each other");
   if (options.resume)
     return usage(
-        "--prefix and --exact need no --resume: a second run skips the keys that are restored");
+        "--key, --prefix and --exact need no --resume: a second run skips the keys that are "
+        "restored");
   return {};
 }
 

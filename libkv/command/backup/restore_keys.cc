@@ -102,10 +102,9 @@ class Restore {
     });
     DumpReader reader(source);
     const ExitCode code = run(reader);
-    if (reader.is_incomplete())
-      messages_.say(
-          "warning: the dump is incomplete: it may lack writes of members that could not be read");
-    return code;
+    if (!reader.is_incomplete()) return code;
+    messages_.say("the dump is incomplete: it may lack writes of members that could not be read");
+    return combine(code, ExitCode::no);
   }
 
   ExitCode run(KeySource& reader) {
@@ -119,6 +118,9 @@ class Restore {
     if (read && !lacks_keyspace_) read = check_keyspace_is_the_same();
     if (!read) tell_end(read.error());
     if (read && resume_ && figures_.read < resume_->settled()) tell_short_input();
+    if (options_.resume && read && local_ && !settled_.has_failed() && !options_.keeps_position &&
+        resume_ && figures_.read >= resume_->settled())
+      note(ResumeFile::remove(*options_.resume));
     if (!local_) code_ = combine(code_, tell_failure(messages_, local_.error()));
     if (options_.is_range() && code_ == ExitCode::done) return code_;
     messages_.say(summary(figures_, session_.clock().now() - began_) + " into keyspace " +
@@ -187,11 +189,11 @@ class Restore {
       return refuse(*key, error_of_read(done.answer, done.detail));
     const std::vector<Sibling>& there = done.record.siblings;
     const std::vector<DumpedSibling>& dumped = key->dumped.siblings;
-    if (done.record.kind == RecordKind::linearizable && dumped.size() > 1)
+    if (done.record.kind != RecordKind::causal && dumped.size() > 1)
       return refuse(*key,
-                    {ErrorKind::invalid, "a linearizable key has one value, and the dump has " +
-                                             std::to_string(dumped.size()) +
-                                             ": merge them first, as kv-merge does"});
+                    {ErrorKind::invalid,
+                     "a key of a cp or lww keyspace has one value, and the dump has " +
+                         std::to_string(dumped.size()) + ": merge them first, as kv-merge does"});
     if (const Status known = learn_keyspace(); !known) return refuse(*key, known.error());
     const bool is_part = is_part_of(there, dumped);
     // A range has been compared already, with more replicas than this get has asked.
@@ -258,8 +260,8 @@ class Restore {
       msg::ClientPut put = new_put(*key);
       put.value = sibling.value;
       put.restores = siblings.size() > 1;
-      if (sibling.expiry || keyspace_has_ttl_ == true)
-        session_.expire_at(sibling.expiry.value_or(kNeverExpires), &put);
+      if (sibling.expiry) put.expires_at = *sibling.expiry;
+      if (!sibling.expiry && keyspace_has_ttl_ == true) set_expiry({.never = true}, &put);
       // --keep-existing must not replace a value that was written since the get.
       if (options_.keep_existing && there.kind == RecordKind::linearizable) {
         put.condition = ConditionKind::absent;

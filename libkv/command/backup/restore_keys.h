@@ -28,15 +28,19 @@ namespace kv {
 struct RestoreOptions {
   std::optional<std::string> from;  ///< A backup (restore_backup.h), in place of stdin.
   std::optional<std::string> as_of, prefix;
+  std::vector<std::string> keys;
   bool exact = false;
   bool dry_run = false;
   bool keep_existing = false;
+  bool restores_settings = false;  ///< Also of keyspaces that have keys.
+  bool yes = false;
   std::optional<std::string> resume;
+  bool keeps_position = false;
   Replicas w;
   bool strict = false;
   bool is_into_empty = false;  ///< The keyspace had no key just before, so puts need no look first.
 
-  bool is_range() const { return prefix || exact; }  ///< See restore_range.h.
+  bool is_range() const { return prefix || exact || !keys.empty(); }  ///< See restore_range.h.
 };
 
 inline const char* incomplete_restore_text(ExitCode code) {

@@ -19,6 +19,7 @@ struct KeyspaceStep {
   Action action = Action::keep;
   WantedKeyspace wanted;
   KeyspaceChange change;
+  bool has_keys = false;
   bool protects = false;  ///< The keyspace gets the protection that it had.
   /// The size limit that it gets after its keys, which may exceed it a little. 0: no change.
   uint64_t bytes_max = 0;

@@ -32,7 +32,10 @@ class RangeChanges final : public KeySource {
   Result<std::optional<DumpedKey>> next() override {
     for (;;) {
       KV_ASSIGN(auto key, comparison_.next());
-      if (!key) return std::nullopt;
+      // One key is compared as a prefix, in which it comes first.
+      if (!key || (!options_.keys.empty() && key->saved.key.view() != options_.prefix))
+        return std::nullopt;
+      has_saved_key_ = has_saved_key_ || !key->saved.siblings.empty();
       KV_TRY(drop_expired(session_, &key->saved));
       uint64_t& count = count_for(*key);
       ++count;
@@ -46,6 +49,8 @@ class RangeChanges final : public KeySource {
   bool has_found_keys() const {
     return to_restore_ + to_delete_ + unchanged_ + expired_ + kept_ > 0;
   }
+
+  bool has_saved_key() const { return has_saved_key_; }
 
   std::string text() const {
     std::string text =
@@ -78,6 +83,7 @@ class RangeChanges final : public KeySource {
   LiveKeys live_;
   KeyComparison comparison_;
   uint64_t to_restore_ = 0, to_delete_ = 0, unchanged_ = 0, expired_ = 0, kept_ = 0;
+  bool has_saved_key_ = false;
 };
 
 /// Returns the keyspace, if it can be restored into.
@@ -90,33 +96,20 @@ Result<Report> range_target(Session& session, const RestoreOptions& options,
   if (!keyspace)
     return fail(ErrorKind::invalid,
                 "no keyspace " + printable(name) +
-                    ": create it, or restore all of it without --prefix and --exact");
+                    ": create it, or restore all of it without --key, --prefix and --exact");
   if (!flag_at(*keyspace, {"read_only"})) return keyspace;
   if (!options.dry_run) return fail(ErrorKind::denied, read_only_text(name));
   messages.say(read_only_text(name));
   return keyspace;
 }
 
-}  // namespace
-
-Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
-                               const Messages& messages) {
+Result<ExitCode> restore_prefix(Session& session, const Backup& backup,
+                                const RestoreOptions& options, bool has_limit, Output& output,
+                                const Messages& messages) {
   const std::string& name = session.settings().keyspace;
-  KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
-  if (options.exact && backup.saved.at(name).may_lack_writes && !is_backup(*options.from))
-    return fail(ErrorKind::invalid,
-                "keyspace " + name + " in " + backup.path +
-                    " is incomplete, so --exact could delete keys that it only lacks: name this "
-                    "backup or a complete one with --from (see kv-backup --list)");
-  KV_ASSIGN(const Report keyspace, range_target(session, options, messages));
-  KV_TRY(ChainVerifier().verify(backup, name));
   KV_ASSIGN(const auto saved, open_chain(backup, name, options.prefix.value_or("")));
-  Output output;
-  KV_TRY(output.write(backup_title(backup) + ":\n"));
-  KV_TRY(output.flush());
-  warn_if_incomplete(backup, messages, name);
   // Under a size limit, the keys that make room must go before those that need it.
-  const bool makes_room_first = !options.dry_run && number_at(keyspace, {"bytes_max"}) != 0;
+  const bool makes_room_first = !options.dry_run && has_limit;
   RangeChanges changes(session, *saved, options, makes_room_first ? Pass::shrinking : Pass::all);
   for (bool has_more = options.dry_run; has_more;) {
     KV_ASSIGN(const auto key, changes.next());
@@ -133,12 +126,54 @@ Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
     messages.say(incomplete_restore_text(code));
     return code;
   }
-  if (options.prefix && !changes.has_found_keys())
+  const bool is_key = !options.keys.empty();
+  if (is_key && !options.exact && !changes.has_saved_key()) {
+    messages.say(options.prefix.value_or(""),
+                 "the backup has no such key: see --as-of for an earlier one");
+    return ExitCode::no;
+  }
+  if (!is_key && options.prefix && !changes.has_found_keys())
     messages.say(
         "warning: neither the backup nor the keyspace has a key with this prefix, which is taken "
         "literally");
-  const std::string range = options.prefix ? ", prefix '" + printable(*options.prefix) + "'" : "";
-  return print(messages, "  keyspace " + name + range + ": " + changes.text() + "\n");
+  const std::string range =
+      options.prefix ? (is_key ? ", key '" : ", prefix '") + printable(*options.prefix) + "'" : "";
+  KV_TRY(output.write("  keyspace " + name + range + ": " + changes.text() + "\n"));
+  KV_TRY(output.flush());
+  return ExitCode::done;
+}
+
+}  // namespace
+
+Result<ExitCode> restore_range(Session& session, const RestoreOptions& options,
+                               const Messages& messages) {
+  const std::string& name = session.settings().keyspace;
+  KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, name}));
+  if (options.exact && backup.saved.at(name).may_lack_writes && !is_backup(*options.from))
+    return fail(ErrorKind::invalid,
+                "keyspace " + name + " in " + backup.path +
+                    " is incomplete, so --exact could delete keys that it only lacks: name this "
+                    "backup or a complete one with --from (see kv-backup --list)");
+  KV_ASSIGN(const Report keyspace, range_target(session, options, messages));
+  KV_TRY(ChainVerifier().verify(backup, name));
+  Output output;
+  KV_TRY(output.write(backup_title(backup) + ":\n"));
+  KV_TRY(output.flush());
+  warn_if_incomplete(backup, messages, name);
+  const bool has_limit = number_at(keyspace, {"bytes_max"}) != 0;
+  ExitCode code = backup.saved.at(name).is_incomplete() ? ExitCode::no : ExitCode::done;
+  if (options.keys.empty()) {
+    KV_ASSIGN(const ExitCode restored,
+              restore_prefix(session, backup, options, has_limit, output, messages));
+    return combine(code, restored);
+  }
+  for (RestoreOptions one = options; const std::string& key : options.keys) {
+    one.prefix = key;
+    KV_ASSIGN(const ExitCode restored,
+              restore_prefix(session, backup, one, has_limit, output, messages));
+    code = combine(code, restored);
+  }
+  return code;
 }
 
 }  // namespace kv

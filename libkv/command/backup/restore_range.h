@@ -1,6 +1,6 @@
-// kv-restore --from with --prefix or --exact: compares a range of keys with a backup, and writes
-// the keys that differ. It changes no settings or clients. A second run continues an interrupted
-// one.
+// kv-restore --from with --key, --prefix or --exact: compares a range of keys with a backup, and
+// writes the keys that differ. It changes no settings or clients. A second run continues an
+// interrupted one.
 #pragma once
 
 #include "libkv/command/backup/restore_keys.h"

@@ -35,11 +35,9 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
     if (page.records.empty()) continue;
     return std::move(page.records);
   }
+  if (cursor_.doubtful() > 0)
+    return fail(ErrorKind::unavailable, doubtful_text(cursor_.doubtful()));
   return std::vector<msg::KeyRecord>();
-}
-
-void KeyScan::warn_if_doubtful(const Messages& messages) const {
-  if (cursor_.doubtful() > 0) messages.say("warning: " + doubtful_text(cursor_.doubtful()));
 }
 
 Result<uint64_t> count_keys(Session& session, RecordPages& scan) {

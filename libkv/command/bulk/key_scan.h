@@ -35,10 +35,9 @@ class PendingPage {
 class RecordPages {
  public:
   virtual ~RecordPages() = default;
-  /// Returns the next records; none at the end.
+  /// Returns the next records; none at the end. In place of the end it returns unavailable if some
+  /// partitions were read without a copy that is known to be whole.
   virtual Result<std::vector<msg::KeyRecord>> next() = 0;
-  /// Warns if some partitions were read without a copy that is known to be whole.
-  virtual void warn_if_doubtful(const Messages& messages) const = 0;
 };
 
 class KeyScan final : public RecordPages {
@@ -52,7 +51,6 @@ class KeyScan final : public RecordPages {
   /// it waits, and the cluster works on the page after this one while the caller uses it. Errors:
   /// those of ScanCursor::take().
   Result<std::vector<msg::KeyRecord>> next() override;
-  void warn_if_doubtful(const Messages& messages) const override;
 
  private:
   Session& session_;

@@ -1,12 +1,23 @@
-// The file in which a bulk command saves the records that failed.
+// `--rejects FILE`: the records of a bulk command that have failed, as JSON Lines.
+//
+// FILE may be the command's input, and may hold the only copy of its records. So the new rejects go
+// to FILE.partial, which is renamed at the end. The earlier FILE then becomes FILE.old, because a
+// producer that dies looks like the end of the input.
+//
+// A retry must not undo a later record of the input. So a line is overwritten with spaces once its
+// key has got a newer value, and such lines are removed at the end.
+//
+// Not thread-safe.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
-#include "libkv/base/environment.h"
-#include "libkv/base/result.h"
+#include "libkv/base/hash.h"
+#include "libkv/base/posix_file.h"
 #include "libkv/cli/message.h"
 
 namespace kv {
@@ -14,27 +25,46 @@ namespace kv {
 /// Each line of a rejects file begins with this.
 constexpr BytesView kRejectStart = "{\"record\":";
 
-/// `--rejects FILE`: one JSON object a line.
-///
-/// The file may hold the only copy of its records, and a retry may feed them to stdin through a
-/// pipe. Such a reader cannot always be told from one that watches for new rejects, and it may not
-/// have started yet. So the file is only emptied beside a pipe after its records were copied.
 class RejectsFile {
  public:
-  /// The file is emptied, or continued with `append`. Tells `messages` where its records were
-  /// copied, if they were.
-  /// Errors: invalid (it is not a regular file, or is stdin), io, no_space.
-  static Result<std::unique_ptr<RejectsFile>> open(const std::string& path, bool append,
+  static constexpr const char* kPartialSuffix = ".partial";
+  static constexpr const char* kOldSuffix = ".old";
+
+  /// With `resumes`, it continues FILE.partial, or else a copy of FILE. Otherwise it moves such a
+  /// file aside, and tells `messages`. Errors: invalid (FILE is no regular file, or is in use), io.
+  static Result<std::unique_ptr<RejectsFile>> open(const std::string& path, bool resumes,
                                                    const Messages& messages);
-  Status write(const std::string& line);
-  Status finish();
+
+  /// `place` is that of the record in the input. A malformed record has no key.
+  Status add(uint64_t place, std::optional<BytesView> key, const std::string& line);
+  /// Removes the lines that a stored record has made obsolete. If it has `replaced` the key's
+  /// values, those are all earlier lines of the key.
+  Status on_stored(uint64_t place, BytesView key, bool replaced);
+  Status sync();
+  /// One of these is the last call. The second leaves the earlier rejects as they are.
+  Status publish();
+  void abandon();
 
  private:
-  RejectsFile(std::unique_ptr<File> file, uint64_t offset)
-      : file_(std::move(file)), offset_(offset) {}
+  struct Line {
+    uint64_t place = 0, offset = 0, bytes = 0;
+  };
 
-  std::unique_ptr<File> file_;
-  uint64_t offset_;
+  explicit RejectsFile(std::string path)
+      : path_(std::move(path)), partial_(path_ + kPartialSuffix) {}
+  Result<bool> lock_partial();
+  Status take_earlier_lines(const std::string& path);
+  Status blank(const Line& line);
+  Status blank_earlier_try(uint64_t place);
+  Status remove_blank_lines();
+
+  const std::string path_, partial_;
+  std::optional<PosixFile> file_;
+  uint64_t size_ = 0;
+  std::multimap<Hash128, Line> by_key_;
+  std::map<uint64_t, Line>
+      earlier_tries_;  // By their places: the lines of the run that is resumed.
+  bool is_new_ = false, continues_file_ = false, has_blank_lines_ = false, is_unsynced_ = false;
 };
 
 }  // namespace kv

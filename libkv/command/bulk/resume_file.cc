@@ -66,7 +66,7 @@ Status ResumeFile::read() {
   return read_sum();
 }
 
-/// Older versions wrote no sum or no command, and a user may have lowered the count.
+/// A user may have removed the sum, or lowered the count.
 Status ResumeFile::read_sum() {
   Sum sum;
   std::ifstream file(path_ + ".sum");
@@ -98,7 +98,16 @@ Status ResumeFile::settle_one(Instant now) {
   return save();
 }
 
+Status ResumeFile::remove(const std::string& path) {
+  for (const std::string& file : {path, path + ".sum"})
+    if (std::error_code error; !std::filesystem::remove(file, error) && error)
+      return fail(ErrorKind::io, file + ": cannot be removed (" + error.message() +
+                                     "), so the next job would start at its position");
+  return {};
+}
+
 Status ResumeFile::save() {
+  if (before_saving_) KV_TRY(before_saving_());
   saved_ = count_;
   KV_TRY(replace_file(path_, std::to_string(count_) + "\n"));
   return replace_file(path_ + ".sum", std::to_string(settled_.records) + " " +

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,10 @@ class ResumeFile {
   bool is_unsaved() const { return count_ != saved_; }
   /// Writes the number now.
   Status save();
+  /// It is called before each save, so that the position is never ahead of the rejects on disk.
+  void before_saving(std::function<Status()> action) { before_saving_ = std::move(action); }
+  /// Removes the files of a job that has nothing left to do, so that they stop no later job.
+  static Status remove(const std::string& path);
 
  private:
   ResumeFile(std::string path, std::string command)
@@ -47,6 +52,7 @@ class ResumeFile {
   Status read_sum();
 
   const std::string path_, command_;
+  std::function<Status()> before_saving_;
   uint64_t at_start_ = 0;
   uint64_t count_ = 0, saved_ = 0;
   Instant next_write_{};

@@ -34,6 +34,7 @@ class SettledKeys {
     failed_ = std::min(failed_, number);
     settled_.resize(std::min<size_t>(settled_.size(), failed_ - first_));
   }
+  bool has_failed() const { return failed_ != std::numeric_limits<uint64_t>::max(); }
 
  private:
   std::deque<bool> settled_;  ///< From `first_` on.

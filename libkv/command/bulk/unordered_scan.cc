@@ -93,11 +93,8 @@ Result<std::vector<msg::KeyRecord>> UnorderedScan::next() {
     if (left_ > 0) open_spans();
     if (!page.records.empty()) return std::move(page.records);
   }
+  if (doubtful_ > 0) return fail(ErrorKind::unavailable, doubtful_text(doubtful_));
   return std::vector<msg::KeyRecord>();
-}
-
-void UnorderedScan::warn_if_doubtful(const Messages& messages) const {
-  if (doubtful_ > 0) messages.say("warning: " + doubtful_text(doubtful_));
 }
 
 }  // namespace kv

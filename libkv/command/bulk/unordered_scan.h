@@ -33,7 +33,6 @@ class UnorderedScan final : public RecordPages {
 
   /// Errors: those of ScanCursor::take().
   Result<std::vector<msg::KeyRecord>> next() override;
-  void warn_if_doubtful(const Messages& messages) const override;
 
  private:
   struct Span {

@@ -15,10 +15,10 @@
 #include "libkv/command/bulk/rejects_file.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/window.h"
+#include "libkv/command/keys/record_fields.h"
 #include "libkv/command/outcome.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
-#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -31,12 +31,23 @@ struct Sent {
   uint64_t place;
   SharedBytes key;
   SharedBytes value;
-  std::optional<std::string> context, ttl, expiry;
+  std::optional<std::string> context, source, ttl, expiry;
+  bool has_null_expiry;
+  bool replaces = false;  ///< Its put replaces all values of the key.
 };
 
 /// Copies a field that the reader will overwrite.
 std::optional<std::string> owned(const std::optional<BytesView>& text) {
   return text ? std::optional<std::string>(*text) : std::nullopt;
+}
+
+/// Returns null unless the line is likely to come from a command that prints more than keys.
+const char* why_not_a_key(BytesView line) {
+  if (line.starts_with(kRejectStart))
+    return "is a rejected record, and not a key: use --jsonl to retry a rejects file";
+  if (line.find('\t') == BytesView::npos && !line.starts_with("{\"key")) return nullptr;
+  return "looks like a key with a value: use kv-scan --keys to list only keys, or -0 if this is a "
+         "key";
 }
 
 class BulkPut {
@@ -53,26 +64,14 @@ class BulkPut {
 
   Result<BulkPutFigures> run() {
     figures_.deletes = options_.tombstones;
-    if (options_.resume && options_.rejects &&
-        ResumeFile::uses(*options_.resume, *options_.rejects))
-      return fail(ErrorKind::invalid,
-                  *options_.rejects + ": --resume writes this file: choose another rejects file");
-    if (options_.resume) {
-      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace,
-                                          options_.tombstones ? "kv-del" : "kv-put"));
-    }
-    if (options_.rejects) {
-      const bool append = resume_ && resume_->settled() > 0;
-      KV_ASSIGN(rejects_, RejectsFile::open(*options_.rejects, append, messages_));
-    }
-    const Status read = read_all();
+    KV_TRY(open_files());
+    Status read = read_all();
     window_.finish();
-    if (resume_) KV_TRY(resume_->save());
-    if (rejects_) KV_TRY(rejects_->finish());
-    if (!read && figures_.read == 0) return fail(read.error());
+    if (read) read = check_length();
+    note(close_files(read.has_value()));
+    if (!read && figures_.stored + figures_.rejected == 0) return fail(read.error());
     if (!read) figures_.code = combine(figures_.code, tell_failure(messages_, read.error()));
-    if (read) KV_TRY(check_length());
-    KV_TRY(failed_);
+    if (read) KV_TRY(failed_);
     return figures_;
   }
 
@@ -85,6 +84,38 @@ class BulkPut {
   }
 
  private:
+  Status open_files() {
+    if (options_.resume && options_.rejects)
+      for (const char* suffix : {"", RejectsFile::kPartialSuffix, RejectsFile::kOldSuffix})
+        if (ResumeFile::uses(*options_.resume, *options_.rejects + suffix))
+          return fail(ErrorKind::invalid,
+                      *options_.rejects + suffix +
+                          ": --resume writes this file: choose another rejects file");
+    if (options_.resume) {
+      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace,
+                                          options_.tombstones ? "kv-del" : "kv-put"));
+    }
+    if (options_.rejects) {
+      KV_ASSIGN(rejects_,
+                RejectsFile::open(*options_.rejects, resume_ && resume_->settled() > 0, messages_));
+      if (resume_) resume_->before_saving([this] { return rejects_->sync(); });
+    }
+    return {};
+  }
+
+  Status close_files(bool has_read_all) {
+    if (resume_) KV_TRY(resume_->save());
+    // After a failure of the files, a resumed run continues the partial one.
+    KV_TRY(failed_);
+    if (rejects_ && !has_read_all && figures_.stored + figures_.rejected == 0) {
+      rejects_->abandon();
+    } else if (rejects_) {
+      KV_TRY(rejects_->publish());
+    }
+    const bool is_done = has_read_all && !is_stuck_ && !options_.keeps_position;
+    return options_.resume && is_done ? ResumeFile::remove(*options_.resume) : Status();
+  }
+
   Status read_all() {
     while (true) {
       KV_ASSIGN(const std::optional<ReadRecord> read, reader_.next());
@@ -96,22 +127,29 @@ class BulkPut {
         KV_TRY(resume_->note_read(pair != nullptr ? hash64(pair->value, hash64(pair->key)) : 0));
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
+        if (pair != nullptr) fields_.skip(*pair);
         continue;
       }
       if (const BadRecord* bad = std::get_if<BadRecord>(&*read)) {
-        // In its place among the others, so that --resume counts it once they are settled.
-        window_.finish();
-        reject(reader_.place_text(bad->place), bad->reason, ExitCode::usage);
-        keep(rejects_line(*bad));
-        settled();
+        refuse_malformed(*bad);
+      } else if (const char* why = options_.refuses_pairs ? why_not_a_key(pair->key) : nullptr) {
+        refuse_malformed({reader_.place(), why, std::string(pair->key)});
       } else {
-        send(std::get<KeyValue>(*read));
+        send(*pair);
       }
       // A rejects file takes all of the input, which may be a pipe that cannot be read again.
       if (lacks_keyspace_ && !rejects_) return {};
       KV_TRY(failed_);
       show_progress();
     }
+  }
+
+  void refuse_malformed(const BadRecord& bad) {
+    // In its place among the others, so that --resume counts it once they are settled.
+    window_.finish();
+    reject(reader_.place_text(bad.place), bad.reason, ExitCode::usage);
+    keep(bad.place, std::nullopt, rejects_line(bad));
+    settled();
   }
 
   /// An input that ends before the place where to go on is not the one that was interrupted.
@@ -124,14 +162,36 @@ class BulkPut {
             ": nothing was changed; give the same input, or remove this file to start again");
   }
 
-  /// Errors: invalid: the record's own context or time to live is wrong.
+  /// Only a reply shows which cluster this is. In an outage, one request fails many records.
+  Status learn_cluster(const SharedBytes& key) {
+    if (session_.client().cluster().is_none() && figures_.read >= next_probe_) {
+      msg::ClientGet get = session_.request<msg::ClientGet>();
+      get.key = key;
+      const msg::GetDone got = session_.client().get(std::move(get));
+      probe_error_ = {got.answer == Answer::denied ? ErrorKind::denied : ErrorKind::unavailable,
+                      got.detail};
+      next_probe_ = figures_.read + WindowBounds().requests_max;
+    }
+    return session_.client().cluster().is_none() ? Status(fail(probe_error_)) : Status();
+  }
+
+  WallTime cluster_time_at_start() {
+    if (!began_at_) {
+      const WallTime now = session_.cluster_time();
+      began_at_ =
+          now - std::chrono::ceil<std::chrono::microseconds>(session_.clock().now() - began_);
+    }
+    return *began_at_;
+  }
+
+  /// Errors: invalid (one of the record's own fields is wrong), and those of learn_cluster().
   Result<msg::ClientPut> compose_put(const Sent& sent, const KeyValue& record) {
     msg::ClientPut put = session_.request<msg::ClientPut>();
     put.put = session_.client().next_put_id();
     put.key = sent.key;
     put.value = sent.value;
     put.tombstone = options_.tombstones;
-    put.ttl = options_.ttl;
+    set_expiry(options_.expiry, &put);
     put.w = options_.w;
     put.strict = options_.strict;
     put.mode = options_.mode;
@@ -140,42 +200,25 @@ class BulkPut {
       put.mode = PutMode::over_context;
       put.context = *options_.context;
     }
-    KV_TRY(apply_record_options(record, options_.keeps_expiry, session_.clock().wall(), &put));
-    if (!options_.keeps_expiry && record.expiry && !record.ttl &&
-        !std::exchange(has_dropped_expiry_, true)) {
-      progress_.clear();
-      messages_.say(reader_.place_text(sent.place),
-                    "warning: the records' expiry is not stored; --keep-expiry stores it");
-    }
+    if (record.source) KV_TRY(learn_cluster(sent.key));
+    KV_TRY(fields_.apply(record, session_.client().cluster(), &put));
     return put;
   }
 
-  void warn_if_pair(BytesView key) {
-    const bool is_reject = key.starts_with(kRejectStart);
-    if (key.find('\t') == BytesView::npos && !key.starts_with("{\"key") && !is_reject) return;
-    warns_of_pairs_ = false;
-    progress_.clear();
-    messages_.say(reader_.place_text(reader_.place()),
-                  is_reject
-                      ? "looks like a rejected record, but the whole line is used as the key: "
-                        "use --jsonl to retry a rejects file"
-                      : "looks like a key with a value, but the whole line is used as the key: use "
-                        "kv-scan --keys to list only keys");
-  }
-
   void send(const KeyValue& record) {
-    if (warns_of_pairs_) warn_if_pair(record.key);
     Sent sent{reader_.place(),       copies_.copy_of(record.key), copies_.copy_of(record.value),
-              owned(record.context), owned(record.ttl),           owned(record.expiry)};
+              owned(record.context), owned(record.source),        owned(record.ttl),
+              owned(record.expiry),  record.has_null_expiry};
     Result<msg::ClientPut> put = compose_put(sent, record);
     if (!put) {
       window_.finish();
-      refuse(sent, put.error().what, ExitCode::usage);
+      refuse(sent, put.error().what, exit_code_of(put.error().kind));
       return settled();
     }
+    sent.replaces = put->mode == PutMode::over_what_is_there;
     const size_t bytes = put->key.size() + put->value.size() + 200;
     // Two puts of one key must not overtake each other: the later record wins.
-    if (put->mode != PutMode::sibling && !options_.tombstones) {
+    if (options_.mode != PutMode::sibling && !options_.tombstones) {
       const uint64_t key = hash64(sent.key.view());
       window_.work_while([&] { return keys_in_flight_.contains(key); });
       keys_in_flight_.insert(key);
@@ -188,14 +231,12 @@ class BulkPut {
     keys_in_flight_.erase(hash64(sent.key.view()));
     if (done.answer == Answer::ok) {
       ++figures_.stored;
+      if (rejects_) note_rejects(rejects_->on_stored(sent.place, sent.key.view(), sent.replaces));
     } else {
       const Error error = error_of_change(done.answer, done.detail);
       const ExitCode code = exit_code_of(error.kind);
       if (lacks_keyspace(done.answer, done.detail)) tell_missing_keyspace(error);
       refuse(sent, std::string(to_string(error.kind)) + ": " + error.what, code);
-      // The record itself is not at fault, so --resume must retry it.
-      if (code == ExitCode::unavailable || code == ExitCode::unknown || code == ExitCode::denied)
-        is_stuck_ = true;
     }
     settled();
   }
@@ -218,25 +259,36 @@ class BulkPut {
   void refuse(const Sent& sent, const std::string& reason, ExitCode code) {
     reject(options_.names_keys ? printable(sent.key.view()) : reader_.place_text(sent.place),
            reason, code);
+    // The record itself is not at fault, so --resume must retry it.
+    if (code == ExitCode::unavailable || code == ExitCode::unknown || code == ExitCode::denied)
+      is_stuck_ = true;
     KeyValue record{sent.key.view(), sent.value.view()};
     // The record carries the context and the ttl that applied to it, also if they were options.
     const std::string option_context = options_.context ? context_to_text(*options_.context) : "";
     if (options_.context) record.context = option_context;
     if (sent.context) record.context = *sent.context;
-    const std::string option_ttl =
-        std::to_string(std::chrono::ceil<std::chrono::milliseconds>(options_.ttl).count()) + "ms";
-    const bool has_own_expiry = options_.keeps_expiry && sent.expiry;
-    if (options_.ttl > Duration() && !has_own_expiry) record.ttl = option_ttl;
-    if (sent.ttl) record.ttl = *sent.ttl;
-    if (sent.expiry) record.expiry = *sent.expiry;
-    keep(rejects_line({sent.place, reason, record, options_.tombstones}));
+    if (sent.source) record.source = *sent.source;
+    const std::string option_ttl = std::to_string(std::chrono::ceil<std::chrono::milliseconds>(
+                                                      carried_ttl(options_.expiry.ttl))
+                                                      .count()) +
+                                   "ms";
+    const bool has_own_expiry = options_.keeps_expiry && (sent.expiry || sent.has_null_expiry);
+    if (options_.expiry.ttl && !has_own_expiry) record.ttl = option_ttl;
+    if (!options_.expiry.never) {
+      if (sent.ttl) record.ttl = *sent.ttl;
+      if (sent.expiry) record.expiry = *sent.expiry;
+      record.has_null_expiry = sent.has_null_expiry;
+    }
+    keep(sent.place, record.key, rejects_line({sent.place, reason, record, options_.tombstones}));
   }
 
-  void keep(const std::string& line) {
-    if (!rejects_) return;
-    const Status written = rejects_->write(line);
+  void keep(uint64_t place, std::optional<BytesView> key, const std::string& line) {
+    if (rejects_) note_rejects(rejects_->add(place, key, line));
+  }
+
+  /// If the rejects file lacks what a record has brought, --resume must retry that record.
+  void note_rejects(const Status& written) {
     note(written);
-    // The record is neither stored nor saved, so --resume must retry it.
     if (!written) is_stuck_ = true;
   }
 
@@ -258,7 +310,7 @@ class BulkPut {
   }
 
   void show_progress() {
-    if (figures_.read % 256 != 0) return;
+    if (figures_.read % 256 != 0 || options_.is_quiet) return;
     const Instant now = session_.clock().now();
     if (!progress_.is_due(now)) return;
     progress_.show(summary(figures_, now - began_), now);
@@ -273,36 +325,20 @@ class BulkPut {
   std::unique_ptr<ResumeFile> resume_;
   std::unique_ptr<RejectsFile> rejects_;
   std::unordered_set<uint64_t> keys_in_flight_;  ///< Their hashes.
-  bool has_dropped_expiry_ = false;
+  RecordFields fields_{options_.keeps_expiry, [this] { return cluster_time_at_start(); }};
+  std::optional<WallTime> began_at_;
+  uint64_t next_probe_ = 0;  ///< The number of the record at which the cluster is asked again.
+  Error probe_error_;
   BulkPutFigures figures_;
   Status failed_;
   bool is_stuck_ =
       false;  ///< A record failed that is worth another try: nothing after it is settled.
-  bool lacks_keyspace_ = false;                    ///< It does not exist, which was told.
-  bool warns_of_pairs_ = options_.warns_of_pairs;  ///< Once.
+  bool lacks_keyspace_ = false;  ///< It does not exist, which was told.
   Progress progress_;
   const Instant began_;
 };
 
 }  // namespace
-
-Status apply_record_options(const KeyValue& record, bool keeps_expiry, WallTime now,
-                            msg::ClientPut* put) {
-  if (record.context) {
-    Result<CausalContext> context = context_from_text(*record.context);
-    if (!context) return fail(ErrorKind::invalid, "context: " + context.error().what);
-    put->mode = PutMode::over_context;
-    put->context = std::move(*context);
-  }
-  if (record.ttl) {
-    KV_ASSIGN(put->ttl, parse_ttl(*record.ttl));
-  }
-  if (record.expiry && keeps_expiry) {
-    KV_ASSIGN(const WallTime expiry, parse_expiry(*record.expiry));
-    set_expiry(expiry, now, put);
-  }
-  return {};
-}
 
 Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader, DescriptorSource* source,
                                 const BulkPutOptions& options, const Messages& messages) {
@@ -329,7 +365,7 @@ ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOpti
     messages.say(figures.error().what);
     return exit_code_of(figures.error().kind);
   }
-  messages.say(summary(*figures, session.clock().now() - began));
+  if (!options.is_quiet) messages.say(summary(*figures, session.clock().now() - began));
   return figures->code;
 }
 

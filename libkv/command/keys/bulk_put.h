@@ -11,6 +11,7 @@
 #include "libkv/cli/record_reader.h"
 #include "libkv/command/keys/condition.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -19,16 +20,18 @@ struct BulkPutOptions {
   PutMode mode = PutMode::over_what_is_there;
   std::optional<CausalContext> context;  ///< For every record that brings none.
   Condition condition;
-  Duration ttl{};             ///< For every record that brings none.
-  bool keeps_expiry = false;  ///< A record's expiry counts above any time to live.
+  ExpiryOptions expiry;
+  bool keeps_expiry = false;  ///< A record's expiry overrides any time to live.
   CsvOptions csv;
   uint8_t w = 0;
   bool strict = false;
   std::optional<std::string> rejects;  ///< A file to be written.
   bool names_keys = false;             ///< Messages tell keys, not places in the input.
-  bool warns_of_pairs = false;         ///< Keys come as lines, which could be kv-scan's pairs.
+  bool refuses_pairs = false;          ///< Keys come as lines, which could be kv-scan's pairs.
   /// A file with the number of records that are settled; read first, kept up to date.
   std::optional<std::string> resume;
+  bool keeps_position = false;  ///< That file stays when nothing is left to resume.
+  bool is_quiet = false;        ///< Only failures and warnings are printed.
 };
 
 struct BulkPutFigures {
@@ -36,10 +39,6 @@ struct BulkPutFigures {
   bool deletes = false;            ///< `stored` counts deletes.
   ExitCode code = ExitCode::done;  ///< Of all outcomes together.
 };
-
-/// Gives the put the record's own context, time to live and expiry. Errors: invalid.
-Status apply_record_options(const KeyValue& record, bool keeps_expiry, WallTime now,
-                            msg::ClientPut* put);
 
 /// Runs until the end of the reader, which reads from `source`; while that has nothing to give,
 /// what is on its way goes on. null: nothing else is waited for. Messages name the records that

@@ -42,7 +42,10 @@ Status check(const DeleteOptions& options) {
   if (options.context && options.condition.any())
     return fail(ErrorKind::invalid,
                 "--context cannot be combined with --if-absent, --if-present or --if-context");
+  if (options.keeps_position && !options.resume)
+    return fail(ErrorKind::invalid, "--keep-position needs --resume");
   if (options.prefix) return check_prefix(options);
+  if (options.is_dry_run) return fail(ErrorKind::invalid, "--dry-run is for --prefix");
   if (options.yes) return fail(ErrorKind::invalid, "--yes is for --prefix");
   if (options.null + options.json_lines + options.tsv > 1)
     return fail(ErrorKind::invalid, "-0, --jsonl and --tsv exclude each other");
@@ -70,7 +73,9 @@ Result<BulkPutOptions> bulk_options(const DeleteOptions& options) {
   bulk.rejects = options.rejects;
   bulk.resume = options.resume;
   bulk.names_keys = options.prefix.has_value();
-  bulk.warns_of_pairs = stream_format(options) == RecordFormat::lines;
+  bulk.keeps_position = options.keeps_position;
+  bulk.is_quiet = options.is_quiet;
+  bulk.refuses_pairs = stream_format(options) == RecordFormat::lines;
   KV_ASSIGN(bulk.condition, read_condition(options.condition));
   if (options.context) {
     KV_ASSIGN(bulk.context, read_context(*options.context));
@@ -133,16 +138,19 @@ Result<ExitCode> delete_prefix(Session& session, const DeleteOptions& options,
                                const Messages& messages) {
   const std::string& prefix = *options.prefix;
   KV_ASSIGN(const BulkPutOptions bulk, bulk_options(options));
-  if (!options.yes) {
-    if (!can_ask())
+  if (!options.yes || options.is_dry_run) {
+    if (!options.is_dry_run && !can_ask())
       return fail(ErrorKind::invalid,
                   "--prefix needs a confirmation, but there is no terminal; --yes agrees");
     KeyScan counted = scan_of(session, prefix);
     const auto count = count_keys(session, counted);
     if (!count) return tell_failure(messages, count.error());
+    const std::string plan = "delete " + std::to_string(*count) +
+                             (*count == 1 ? " key that begins" : " keys that begin") + " with " +
+                             printable(prefix) + " in keyspace " + session.settings().keyspace;
+    if (options.is_dry_run) return print(messages, "would " + plan + "\n");
     if (*count == 0) return ExitCode::done;
-    if (!agree(messages, "delete " + std::to_string(*count) + (*count == 1 ? " key" : " keys") +
-                             " that begin with " + printable(prefix) + "?")) {
+    if (!agree(messages, plan + "?")) {
       messages.say("nothing was deleted");
       return ExitCode::no;
     }
@@ -151,7 +159,7 @@ Result<ExitCode> delete_prefix(Session& session, const DeleteOptions& options,
   const Instant began = session.clock().now();
   const auto figures = bulk_put(session, keys, nullptr, bulk, messages);
   if (!figures) return tell_failure(messages, figures.error());
-  messages.say(summary(*figures, session.clock().now() - began));
+  if (!options.is_quiet) messages.say(summary(*figures, session.clock().now() - began));
   return figures->code;
 }
 

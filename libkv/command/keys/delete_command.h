@@ -23,6 +23,7 @@ struct DeleteOptions {
   Replicas w;
   bool strict = false;
   std::optional<std::string> rejects, resume;
+  bool is_dry_run = false, keeps_position = false, is_quiet = false;
 };
 
 ExitCode run_delete(const DeleteOptions& options, const ClientFlags& flags,

@@ -7,7 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "libkv/base/hex.h"
+#include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
+#include "libkv/command/file_mode.h"
 
 namespace kv {
 
@@ -34,6 +37,17 @@ Result<std::vector<std::string>> names_of(BytesView key) {
     if (!name.empty() && name != ".") names.emplace_back(name);
   }
   return names;
+}
+
+constexpr int kCreateFlags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
+
+/// Writes and closes a new file, and removes it if that fails.
+Status fill(int directory, const std::string& name, int file, BytesView value) {
+  Output output(file, "not written");
+  const Status written = output.write(value);
+  const Status finished = output.finish();
+  if (!written || !finished) ::unlinkat(directory, name.c_str(), 0);
+  return written ? finished : written;
 }
 
 }  // namespace
@@ -78,21 +92,21 @@ Status FileTree::write(BytesView key, BytesView value) {
   const std::string name = std::move(names.back());
   names.pop_back();
   KV_ASSIGN(const int directory, enter(names));
-  const auto create = [&] {
-    return ::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-  };
-  int file = create();
-  if (file < 0 && errno == EEXIST) {
-    struct stat status;
-    if (::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return failed();
-    if (S_ISLNK(status.st_mode)) return refused("the existing file is a symbolic link");
-    if (::unlinkat(directory, name.c_str(), 0) != 0) return failed();
-    file = create();
-  }
-  if (file < 0) return failed();
-  Output output(file, "written in part");
-  KV_TRY(output.write(value));
-  return output.finish();
+  const int file = ::openat(directory, name.c_str(), kCreateFlags, 0666);
+  if (file >= 0) return fill(directory, name, file, value);
+  struct stat old;
+  if (errno != EEXIST || ::fstatat(directory, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) != 0)
+    return failed();
+  if (S_ISLNK(old.st_mode)) return refused("the existing file is a symbolic link");
+  const std::string temporary = ".kv-get." + hex_text(system_entropy(), 16);
+  const int replacement = ::openat(directory, temporary.c_str(), kCreateFlags, 0600);
+  if (replacement < 0) return failed();
+  copy_permissions(old, replacement);
+  KV_TRY(fill(directory, temporary, replacement, value));
+  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) == 0) return {};
+  const auto error = failed();
+  ::unlinkat(directory, temporary.c_str(), 0);
+  return error;
 }
 
 Status FileTree::write(BytesView key, const Record& record) {

@@ -22,8 +22,9 @@ class FileTree {
   static Result<FileTree> open(const std::string& directory);
 
   /// Writes the value into the file that the key names, with the directories on its way. A file
-  /// that is there is replaced, and other hard links to it keep what they have. A key that ends in
-  /// a slash is a directory. Errors: invalid (no name within the directory), io, no_space.
+  /// that is there is replaced once the new one is complete, and keeps its mode. Other hard links
+  /// to it keep what they have. A key that ends in a slash is a directory. Errors: invalid (no name
+  /// within the directory), io, no_space.
   Status write(BytesView key, BytesView value);
   /// The same of a record's one value. Errors: conflict (siblings), too.
   Status write(BytesView key, const Record& record);

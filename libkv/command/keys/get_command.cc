@@ -129,14 +129,16 @@ class Get {
                                 : options_.null ? RecordFormat::nul
                                                 : RecordFormat::tsv;
     RecordWriter writer(output_, format);
-    const ShowOptions show_options{options_.siblings, options_.meta, json};
     // Keys on stdin make this a part of a pipeline: what comes behind must learn what is missing.
     const auto leave_out = [&](const std::string& key) {
       if (reads_stdin(options_) && tree_ == nullptr)
         static_cast<void>(writer.write_without_value(key));
     };
     const auto put_out = [&](const std::string& key, const Record& record) {
-      return tree_ != nullptr ? tree_->write(key, record) : show(key, record, show_options, writer);
+      if (tree_ != nullptr) return tree_->write(key, record);
+      const KeyspaceName origin = session_.origin();
+      return show(key, record, {options_.siblings, options_.meta, json ? &origin : nullptr},
+                  writer);
     };
     const auto take = [&](const std::string& key, const ClientReply& reply) {
       const auto& done = std::get<msg::GetDone>(reply);

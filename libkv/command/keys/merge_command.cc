@@ -85,6 +85,8 @@ class Merge {
       if (got.record.siblings.size() <= 1 && !got.hides_equal) return ExitCode::done;
       if (merges == kMergesMax) break;
       KV_ASSIGN(std::string value, merged(got.record.siblings));
+      if (value.empty() && got.record.siblings.size() > 1 && !options_.allows_empty)
+        return fail(empty_output_error());
       const msg::PutDone done = put(got.record, std::move(value));
       if (done.answer != Answer::ok) return told(error_of_change(done.answer, done.detail));
     }
@@ -131,20 +133,10 @@ class Merge {
     put.value = SharedBytes(std::move(value));
     put.mode = PutMode::over_context;
     put.context = before.context;
-    if (const auto last = last_expiry(before.siblings)) session_.expire_at(*last, &put);
+    set_expiry_of_edit(options_.expiry, before, Renewal::none, &put);
     put.w = options_.w.count;
     put.strict = options_.strict;
     return session_.client().put(std::move(put));
-  }
-
-  /// The merged value lives as long as the last of the siblings would have. Nothing: for ever.
-  static std::optional<WallTime> last_expiry(const std::vector<Sibling>& siblings) {
-    WallTime last{};
-    for (const Sibling& sibling : siblings) {
-      if (!sibling.expiry) return std::nullopt;
-      last = std::max(last, *sibling.expiry);
-    }
-    return last;
   }
 
   Session& session_;
@@ -156,6 +148,7 @@ Result<ExitCode> merge(const MergeOptions& options, const ClientFlags& flags,
                        const Messages& messages) {
   if (options.with.empty())
     return fail(ErrorKind::invalid, "no filter: --with CMD says what merges the siblings");
+  KV_TRY(check_expiry_options(options.expiry));
   KV_ASSIGN(Session session, Session::open(flags));
   Merge merge(session, options, messages);
   const Result<ExitCode> code = merge.run();

@@ -13,6 +13,7 @@
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/program.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -22,6 +23,8 @@ struct MergeOptions {
   bool files = false;  ///< The values are files, named in its arguments, and not its stdin.
   Replicas r, w;
   bool strict = false;
+  ExpiryOptions expiry;
+  bool allows_empty = false;
 };
 
 ExitCode run_merge(const MergeOptions& options, const ClientFlags& flags, const Messages& messages);

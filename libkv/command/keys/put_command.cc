@@ -1,6 +1,5 @@
 #include "libkv/command/keys/put_command.h"
 
-#include <algorithm>
 #include <new>
 
 #include <sys/stat.h>
@@ -14,7 +13,6 @@
 #include "libkv/command/keys/put_files.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
-#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -54,31 +52,16 @@ Result<std::string> read_value(const PutOptions& options, uint64_t limit) {
   return value;
 }
 
-/// Returns what a shell's `read` took last of the file that is stdin, up to 4 KiB; empty: nothing.
-std::string line_before_stdin() {
-  struct stat status;
-  if (::fstat(0, &status) != 0 || !S_ISREG(status.st_mode)) return "";
-  const off_t offset = ::lseek(0, 0, SEEK_CUR);
-  std::string before(static_cast<size_t>(std::clamp<off_t>(offset, 0, 4096)), '\0');
-  const ssize_t got =
-      ::pread(0, before.data(), before.size(), offset - static_cast<off_t>(before.size()));
-  before.resize(static_cast<size_t>(std::max<ssize_t>(got, 0)));
-  if (before.ends_with('\n')) before.pop_back();
-  return before.substr(before.rfind('\n') + 1);
-}
-
-/// Returns true if the value is what a loop over a file still has to read: nobody asked for stdin
-/// by name, and the key has a word of the line before it.
-bool takes_rest_of_list(const PutOptions& options) {
-  if (options.value || options.file || options.exact_value) return false;
-  const std::string line = line_before_stdin();
-  constexpr const char* kBetweenWords = " \t,;\r";
-  for (size_t at = line.find_first_not_of(kBetweenWords); at != std::string::npos;) {
-    const size_t end = std::min(line.find_first_of(kBetweenWords, at), line.size());
-    if (options.key->find(line.substr(at, end - at)) != std::string::npos) return true;
-    at = line.find_first_not_of(kBetweenWords, end);
-  }
-  return false;
+/// A pipe whose producer has failed is empty, and so is stdin under cron.
+Status check_empty_value(const PutOptions& options) {
+  const bool is_argument = options.exact_value || options.value.value_or("-") != "-";
+  struct stat status {};
+  const int known = options.file ? ::stat(options.file->c_str(), &status) : ::fstat(0, &status);
+  if (is_argument || options.allows_empty || (known == 0 && S_ISREG(status.st_mode))) return {};
+  return fail(ErrorKind::invalid,
+              options.file.value_or("stdin") +
+                  " is empty, so nothing was stored: use --allow-empty if the value may be empty" +
+                  (options.expiry.is_set() ? ", or kv-update to change only its expiry" : ""));
 }
 
 Status check_one(const PutOptions& options) {
@@ -96,11 +79,12 @@ Status check_one(const PutOptions& options) {
 
 Result<msg::ClientPut> compose_put(Session& session, const PutOptions& options) {
   KV_ASSIGN(std::string value, read_value(options, session.settings().value_bytes_max));
+  if (value.empty()) KV_TRY(check_empty_value(options));
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();
   put.key = SharedBytes::copy_of(*options.key);
   put.value = SharedBytes(std::move(value));
-  put.ttl = carried_ttl(options.ttl);
+  set_expiry(options.expiry, &put);
   put.w = options.w.count;
   put.strict = options.strict;
   KV_ASSIGN(const Condition condition, read_condition(options.condition));
@@ -115,17 +99,7 @@ Result<msg::ClientPut> compose_put(Session& session, const PutOptions& options) 
 
 Result<ExitCode> put_one(Session& session, const PutOptions& options, const Messages& messages) {
   KV_TRY(check_one(options));
-  const bool takes_rest = takes_rest_of_list(options);
   KV_ASSIGN(msg::ClientPut put, compose_put(session, options));
-  if (takes_rest && !put.value.view().empty())
-    messages.say(*options.key,
-                 "stdin was already partly read, so the value is the rest of stdin: in a loop use "
-                 "--value, or give - if you want the rest");
-  const bool reads_stdin = !options.value && !options.file && !options.exact_value;
-  if (options.ttl && reads_stdin && put.value.view().empty())
-    messages.say(*options.key,
-                 "warning: stdin is empty, so the value is now empty, too; to keep a value and "
-                 "renew its time to live, use kv-update --ttl");
   std::unique_ptr<ContextFile> context_to;
   if (options.context_to) {
     KV_ASSIGN(context_to, ContextFile::open(*options.context_to));
@@ -169,7 +143,9 @@ ExitCode put_stream(Session& session, const PutOptions& options, const Messages&
                               : options.is_csv   ? RecordFormat::csv
                                                  : RecordFormat::nul;
   BulkPutOptions bulk;
-  bulk.ttl = carried_ttl(options.ttl);
+  bulk.expiry = options.expiry;
+  bulk.keeps_position = options.keeps_position;
+  bulk.is_quiet = options.is_quiet;
   bulk.w = options.w.count;
   bulk.strict = options.strict;
   bulk.csv = options.csv;
@@ -192,9 +168,10 @@ Status check_format(const PutOptions& options, int formats) {
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
   if (formats > 1) return usage("-0, --jsonl, --tsv and --csv exclude each other");
   const CsvOptions& csv = options.csv;
-  if (!options.is_csv &&
-      (csv.header || csv.verbatim || csv.short_rows || csv.separator || csv.encoding))
-    return usage("--header, --verbatim, --short-rows, --separator and --encoding need --csv");
+  if (!options.is_csv && (csv.header || csv.verbatim || csv.short_rows || csv.backslashes ||
+                          csv.separator || csv.encoding))
+    return usage(
+        "--header, --verbatim, --short-rows, --backslashes, --separator and --encoding need --csv");
   if (!options.is_csv && !(options.json_lines && csv.key_column) &&
       (csv.key_column || csv.key_prefix || csv.value_column))
     return usage(
@@ -203,6 +180,9 @@ Status check_format(const PutOptions& options, int formats) {
     return usage("--key-column excludes --keep-expiry and --files");
   if (options.is_csv && options.files) return usage("--files and --csv exclude each other");
   if (options.keep_expiry && !options.json_lines) return usage("--keep-expiry needs --jsonl");
+  if (options.keep_expiry && options.expiry.never)
+    return usage("--keep-expiry and --no-expiry exclude each other");
+  if (options.keeps_position && !options.resume) return usage("--keep-position needs --resume");
   return check_csv_options(options.csv);
 }
 
@@ -210,7 +190,7 @@ Status check_format(const PutOptions& options, int formats) {
 
 ExitCode run_put(const PutOptions& options, const ClientFlags& flags, const Messages& messages) {
   if (const Status fine = check_files(options); !fine) return failed(messages, fine.error());
-  if (const Status fine = check_ttl("--ttl", options.ttl); !fine)
+  if (const Status fine = check_expiry_options(options.expiry); !fine)
     return failed(messages, fine.error());
   if (options.sibling && options.context)
     return failed(messages,

@@ -20,7 +20,6 @@
 #include "libkv/command/outcome.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
-#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -83,7 +82,7 @@ class PutFiles {
     for (const std::string& path : paths) put(path);
     window_.finish();
     progress_.clear();
-    messages_.say(summary());
+    if (!options_.is_quiet) messages_.say(summary());
     return code_;
   }
 
@@ -97,9 +96,14 @@ class PutFiles {
   void put(const std::string& path) {
     if (lacks_keyspace_) return;
     // A pipe that nobody writes is not waited for.
-    Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    // A link within a tree could lead to files that nobody meant to store.
+    const int links = above_.empty() || options_.follows_links ? 0 : O_NOFOLLOW;
+    Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | links));
     struct stat status;
-    if (!file.valid() || ::fstat(file.get(), &status) != 0) {
+    if (!file.valid() && errno == ELOOP && links != 0) {
+      tell(path, {ErrorKind::invalid,
+                  "is a symbolic link, and was left out: --follow-links stores its target"});
+    } else if (!file.valid() || ::fstat(file.get(), &status) != 0) {
       tell(path, system_error());
     } else if (S_ISDIR(status.st_mode)) {
       put_directory(path, file.release(), {status.st_dev, status.st_ino});
@@ -150,7 +154,7 @@ class PutFiles {
     put.put = session_.client().next_put_id();
     put.key = SharedBytes(key);
     put.value = SharedBytes(std::move(value));
-    put.ttl = carried_ttl(options_.ttl);
+    set_expiry(options_.expiry, &put);
     put.w = options_.w.count;
     put.strict = options_.strict;
     condition_.set_on(&put);
@@ -158,7 +162,7 @@ class PutFiles {
     const size_t bytes = put.key.size() + put.value.size() + 200;
     window_.add(std::move(sent), std::move(put), bytes);
     const Instant now = session_.clock().now();
-    if (progress_.is_due(now)) progress_.show(summary(), now);
+    if (!options_.is_quiet && progress_.is_due(now)) progress_.show(summary(), now);
   }
 
   void take(const Sent& sent, const msg::PutDone& done) {
@@ -213,6 +217,7 @@ class PutFiles {
 Status check_files(const PutOptions& options) {
   const auto usage = [](const std::string& what) { return fail(ErrorKind::invalid, what); };
   if (!options.files && options.prefix) return usage("--prefix is for --files");
+  if (!options.files && options.follows_links) return usage("--follow-links is for --files");
   if (!options.files && !options.more.empty())
     return usage("unexpected argument '" + printable(options.more[0]) + "' (see kv-put --help)");
   if (!options.files) return {};

@@ -30,8 +30,8 @@ msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   return request;
 }
 
-ExitCode print_records(RecordPages& scan, const ScanOptions& options, RecordWriter& writer,
-                       const Messages& messages) {
+ExitCode print_records(const Session& session, RecordPages& scan, const ScanOptions& options,
+                       RecordWriter& writer, const Messages& messages) {
   constexpr uint64_t kShownMax = 10;
   ExitCode code = ExitCode::done;
   uint64_t refused = 0;
@@ -43,12 +43,10 @@ ExitCode print_records(RecordPages& scan, const ScanOptions& options, RecordWrit
       writer.miss();
       return combine(code, tell_failure(messages, page.error()));
     }
-    if (page->empty()) {
-      scan.warn_if_doubtful(messages);
-      return code;
-    }
+    if (page->empty()) return code;
+    const KeyspaceName origin = session.origin();
     for (const msg::KeyRecord& found : *page) {
-      const Status shown = write_scanned(found, options, writer);
+      const Status shown = write_scanned(found, options, origin, writer);
       if (shown) continue;
       if (options.keys_only) writer.miss();
       const bool ends = exit_code_of(shown.error().kind) == ExitCode::local;
@@ -91,19 +89,18 @@ Status check(const ScanOptions& options) {
 ExitCode print_count(Session& session, UnorderedScan& scan, const Messages& messages) {
   const Result<uint64_t> count = count_keys(session, scan);
   if (!count) return tell_failure(messages, count.error());
-  scan.warn_if_doubtful(messages);
   return print(messages, std::to_string(*count) + "\n");
 }
 
 }  // namespace
 
 Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
-                     RecordWriter& writer) {
+                     const KeyspaceName& origin, RecordWriter& writer) {
   const BytesView key = found.key.view();
   if (options.keys_only) return writer.write({key, {}});
   if (options.meta) return show_meta(key, found.record, writer);
   const ShowOptions show_options{options.siblings, options.expiry,
-                                 options.json_lines && options.siblings};
+                                 options.json_lines && options.siblings ? &origin : nullptr};
   const Status shown = show(key, found.record, show_options, writer);
   if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
   KV_TRY(
@@ -130,7 +127,7 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   // A failed write is kept, and returned by the output's own finish().
   if (options.header || !options.columns.empty())
     static_cast<void>(writer.write_header(options.columns));
-  ExitCode code = print_records(scan, options, writer, messages);
+  ExitCode code = print_records(*session, scan, options, writer, messages);
   for (const std::string& column : writer.unseen_columns())
     messages.say("warning: --column " + printable(column) + ": no value has such a member");
   static_cast<void>(writer.finish());

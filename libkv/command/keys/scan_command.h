@@ -31,7 +31,8 @@ struct ScanOptions {
 /// Writes one record as kv-scan prints it. If its value cannot be shown, the record has none, and
 /// the error says why. -0 has no place for such a record: there only the end of the output says
 /// that one is missing.
-Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options, RecordWriter& writer);
+Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
+                     const KeyspaceName& origin, RecordWriter& writer);
 
 ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages);
 

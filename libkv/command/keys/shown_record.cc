@@ -5,14 +5,17 @@
 #include <ctime>
 
 #include "libkv/codec/context_codec.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
 
 namespace {
 
-JsonLine more_members(const Sibling& sibling, const ShowOptions& options) {
+JsonLine more_members(const Sibling& sibling, const ShowOptions& options,
+                      const std::string& source) {
   JsonLine members;
+  if (!source.empty()) members.text("source", source);
   if (options.siblings) {
     CausalContext dot;
     dot.see(sibling.dot);
@@ -24,6 +27,10 @@ JsonLine more_members(const Sibling& sibling, const ShowOptions& options) {
     members.text("timestamp", time_text(sibling.timestamp));
     sibling.expiry ? members.text("expiry", time_text(*sibling.expiry)) : members.null("expiry");
     members.number("size", sibling.value.size());
+  } else if (sibling.expiry) {
+    members.text("expiry", time_text(*sibling.expiry));
+  } else if (!source.empty()) {
+    members.null("expiry");  // An edit of this line must not get the keyspace's time to live.
   }
   return members;
 }
@@ -35,21 +42,17 @@ Status show(BytesView key, const Record& record, const ShowOptions& options, Rec
     return fail(ErrorKind::conflict, std::to_string(record.siblings.size()) +
                                          " siblings; --siblings shows them, and a put with their "
                                          "--context resolves them");
-  std::string context;
-  if (options.context) context = context_to_text(record.context);
+  std::string context, source;
+  if (options.origin != nullptr) {
+    context = context_to_text(record.context);
+    source = source_of(*options.origin, key, record.siblings.size());
+  }
   for (const Sibling& sibling : record.siblings) {
     KeyValue pair{key, sibling.value.view()};
-    if (options.context) pair.context = context;
-    KV_TRY(writer.write(pair, more_members(sibling, options)));
+    if (options.origin != nullptr) pair.context = context;
+    KV_TRY(writer.write(pair, more_members(sibling, options, source)));
   }
   return {};
-}
-
-std::optional<WallTime> last_expiry(const Record& record) {
-  std::optional<WallTime> expiry = WallTime::min();
-  for (const Sibling& sibling : record.siblings)
-    expiry = expiry && sibling.expiry ? std::max(expiry, sibling.expiry) : std::nullopt;
-  return expiry;
 }
 
 Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "libkv/cli/line_source.h"
 #include "libkv/cli/record.h"
 #include "libkv/cli/record_writer.h"
 #include "libkv/cli/units.h"
@@ -13,14 +14,14 @@ namespace kv {
 
 struct ShowOptions {
   bool siblings = false;  ///< JSON Lines with a line for each, and its dot.
-  bool meta = false;      ///< JSON Lines: timestamp, expiry and size, too.
-  bool context = false;   ///< JSON Lines: the causal context, too.
+  bool meta = false;      ///< JSON Lines: timestamp and size, and an expiry of null, too.
+  const KeyspaceName* origin = nullptr;  ///< JSON Lines: the causal context and its source, too.
 };
 
-/// Writes the record's value, or its siblings where they were asked for.
-/// Errors: conflict (siblings, and one value was to be printed), invalid (the format cannot hold
-/// it), io. REQUIRES: the record has at least one sibling; options other than the defaults only
-/// with RecordFormat::json_lines.
+/// Writes the record's value, or its siblings where they were asked for. JSON Lines have the
+/// expiry. Errors: conflict (siblings, and one value was to be printed), invalid (the format cannot
+/// hold it), io. REQUIRES: the record has at least one sibling; options other than the defaults
+/// only with RecordFormat::json_lines.
 Status show(BytesView key, const Record& record, const ShowOptions& options, RecordWriter& writer);
 
 /// Writes facts about the key's values in place of them: `size` (bytes of all siblings), `expiry`
@@ -29,8 +30,5 @@ Status show(BytesView key, const Record& record, const ShowOptions& options, Rec
 /// writer's format is tsv or json_lines; the record has at least one sibling, and its values are
 /// outlined (model/value_outline.h).
 Status show_meta(BytesView key, const Record& outlined, RecordWriter& writer);
-
-/// Returns when the last sibling expires; none if one never does.
-std::optional<WallTime> last_expiry(const Record& record);
 
 }  // namespace kv

@@ -9,9 +9,9 @@
 #include "libkv/cli/json_record.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/text_source.h"
+#include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
 #include "libkv/frontend/answers.h"
-#include "libkv/frontend/put_ttl.h"
 #include "libkv/frontend/snapshot_change.h"
 
 namespace kv {
@@ -102,33 +102,42 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   KV_ASSIGN(const auto value,
             members.take_bytes("value", ": use \"delete\":true to delete the key"));
   KV_ASSIGN(const bool deletes, members.take_flag("delete"));
+  const bool has_expiry = members.has("expiry");
   const std::optional<std::string> ttl = members.take("ttl"), expiry = members.take("expiry");
   if (value && deletes) return fail(ErrorKind::invalid, "value and delete exclude each other");
-  if (!value && (ttl || expiry)) return fail(ErrorKind::invalid, "a ttl or expiry needs a value");
+  // A line that was read has its expiry, also after it was turned into a delete or a condition.
+  if (!value && (ttl || (expiry && key->condition != ConditionKind::version)))
+    return fail(ErrorKind::invalid, "a ttl or expiry needs a value");
   if (deletes) key->action = msg::TxnAction::remove;
   if (!value) return {};
   key->action = msg::TxnAction::put;
   key->value = *value;
+  if (key->never_expires) return {};
   if (ttl) {
     KV_ASSIGN(key->ttl, parse_ttl(*ttl));
   } else if (expiry) {
-    KV_ASSIGN(key->expires_at, parse_expiry(*expiry));
+    // A line that kv has printed without --meta is an edit, as with --with.
+    const bool is_edit = members.has("source") && !members.has("timestamp");
+    KV_ASSIGN((is_edit ? key->earlier_expiry : key->expires_at), parse_expiry(*expiry));
+  } else if (has_expiry && members.has("source")) {
+    key->never_expires = key->ttl == Duration::zero();
   }
   return {};
 }
 
-Result<msg::TxnKey> parse_transaction_line(BytesView line, Duration ttl) {
+Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& expiry) {
   KV_ASSIGN(ObjectMembers members,
             ObjectMembers::parse(
                 line, "give each object a line of its own, as jq -c and curl --data-binary do"));
   KV_ASSIGN(const auto name, members.take_bytes("key", ""));
   if (!name) return ObjectMembers::refusal("key", "is missing");
-  msg::TxnKey key{.key = *name, .ttl = ttl};
+  msg::TxnKey key{.key = *name};
+  set_expiry(expiry, &key);
   KV_TRY(take_line_condition(members, &key));
   if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
   KV_TRY(take_line_change(members, &key));
   // kv-get --meta prints these.
-  for (const char* ignored : {"timestamp", "size"}) members.take(ignored);
+  for (const char* ignored : {"timestamp", "size", "source"}) members.take(ignored);
   KV_TRY(
       members.check_all_taken("is unknown: use key, value, ttl, expiry, delete, if_absent, "
                               "if_present, if_value or context"));
@@ -137,7 +146,8 @@ Result<msg::TxnKey> parse_transaction_line(BytesView line, Duration ttl) {
 
 }  // namespace
 
-Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source, Duration ttl) {
+Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
+                                                        const ExpiryOptions& expiry) {
   constexpr BytesView kMark = "\xef\xbb\xbf";
   TextSource decoded(source);
   KV_ASSIGN(const std::string text, read_all(decoded, kTransactionTextMax));
@@ -152,7 +162,7 @@ Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source, Dura
     if (keys.size() == limits::transaction_keys_max)
       return fail(ErrorKind::invalid, place + "the transaction is over the limit of " +
                                           std::to_string(keys.size()) + " keys");
-    Result<msg::TxnKey> key = parse_transaction_line(line, ttl);
+    Result<msg::TxnKey> key = parse_transaction_line(line, expiry);
     if (!key) return fail(ErrorKind::invalid, place + key.error().what);
     keys.push_back(std::move(*key));
   }
@@ -166,7 +176,8 @@ std::vector<size_t> read_keys_of(const msg::ClientTxn& txn) {
   return indices;
 }
 
-std::string transaction_result_lines(const msg::PutDone& done, const std::vector<size_t>& indices) {
+std::string transaction_result_lines(const msg::PutDone& done, const std::vector<size_t>& indices,
+                                     const KeyspaceName& origin) {
   std::string lines;
   for (const size_t index : indices) {
     const msg::KeyRecord& row = done.records.at(index);
@@ -174,7 +185,11 @@ std::string transaction_result_lines(const msg::PutDone& done, const std::vector
     line.bytes("key", row.key.view());
     row.record.siblings.empty() ? line.null("value")
                                 : line.bytes("value", row.record.siblings[0].value.view());
-    lines += line.text("context", context_to_text(row.record.context)).line();
+    line.text("context", context_to_text(row.record.context));
+    line.text("source", source_of(origin, row.key.view(), 1));
+    for (const Sibling& sibling : row.record.siblings)
+      sibling.expiry ? line.text("expiry", time_text(*sibling.expiry)) : line.null("expiry");
+    lines += line.line();
   }
   return lines;
 }
@@ -202,7 +217,7 @@ Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot
 }
 
 Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,
-                                                   BytesView object, Duration ttl) {
+                                                   BytesView object, const ExpiryOptions& expiry) {
   KV_ASSIGN(ObjectMembers members,
             ObjectMembers::parse(
                 object, object.empty() ? "it is empty"
@@ -212,7 +227,7 @@ Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRec
     const std::string name(row.key.view());
     if (!members.has(name))
       return ObjectMembers::refusal(name, "is missing: print every key, with null to delete it");
-    keys.push_back(change_of_snapshot(row, members.take(name), ttl));
+    keys.push_back(change_of_snapshot(row, members.take(name), expiry));
   }
   KV_TRY(members.check_all_taken("is not one of the transaction's keys: name it as an argument"));
   return keys;

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "libkv/cli/byte_source.h"
+#include "libkv/cli/line_source.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv {
@@ -13,14 +15,16 @@ namespace kv {
 /// JSON needs six bytes for a control character.
 inline constexpr size_t kTransactionTextMax = 7 * limits::transaction_bytes_max;
 
-/// Reads one key from each line. `ttl` is for the values that have none of their own. An unknown
+/// Reads one key from each line. `expiry` is for the values that have none of their own. An unknown
 /// member is an error, because it may be a misspelt condition. Errors: invalid, with the line; io.
-Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source, Duration ttl);
+Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
+                                                        const ExpiryOptions& expiry);
 
 /// Returns the indices of the keys whose values are asked for.
 std::vector<size_t> read_keys_of(const msg::ClientTxn& txn);
 /// Returns a line for each of these records of a reply.
-std::string transaction_result_lines(const msg::PutDone& done, const std::vector<size_t>& indices);
+std::string transaction_result_lines(const msg::PutDone& done, const std::vector<size_t>& indices,
+                                     const KeyspaceName& origin);
 /// Returns the error of a reply that is not *ok*. A failed condition names its key.
 Error error_of_transaction(const msg::PutDone& done);
 
@@ -29,6 +33,6 @@ Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot
 /// Returns the transaction that turns the snapshot into `object`, on condition that none of its
 /// keys has changed. Errors: invalid (it is not an object with exactly the snapshot's keys).
 Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,
-                                                   BytesView object, Duration ttl);
+                                                   BytesView object, const ExpiryOptions& expiry);
 
 }  // namespace kv

@@ -4,7 +4,6 @@
 #include "libkv/command/keys/transaction_text.h"
 #include "libkv/command/outcome.h"
 #include "libkv/frontend/conflict_pause.h"
-#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -21,10 +20,10 @@ Result<msg::PutDone> transact(Session& session, msg::ClientTxn txn) {
 Result<std::string> transact_by_lines(Session& session, const TxnOptions& options) {
   DescriptorSource source(0, "stdin");
   auto txn = session.request<msg::ClientTxn>();
-  KV_ASSIGN(txn.keys, read_transaction_lines(source, carried_ttl(options.ttl)));
+  KV_ASSIGN(txn.keys, read_transaction_lines(source, options.expiry));
   const std::vector<size_t> reads = read_keys_of(txn);
   KV_ASSIGN(const msg::PutDone done, transact(session, std::move(txn)));
-  return transaction_result_lines(done, reads);
+  return transaction_result_lines(done, reads, session.origin());
 }
 
 /// Returns what is to be printed.
@@ -35,7 +34,7 @@ Result<std::string> transact_by_filter(Session& session, const TxnOptions& optio
     KV_ASSIGN(const std::string before, values_as_object(snapshot));
     KV_ASSIGN(const std::string after,
               run_filter({options.with.value_or(""), {}, kTransactionTextMax}, before));
-    auto changes = changes_to_object(snapshot, after, carried_ttl(options.ttl));
+    auto changes = changes_to_object(snapshot, after, options.expiry);
     if (!changes)
       return fail(ErrorKind::invalid,
                   "the filter's output: " + changes.error().what + "; nothing was stored");
@@ -57,7 +56,7 @@ Result<std::string> perform_txn(const TxnOptions& options, const ClientFlags& fl
                 "--jsonl reads the keys from stdin, and takes no KEY, --with or --print");
   if (!options.json_lines && (options.with.value_or("").empty() || options.keys.empty()))
     return fail(ErrorKind::invalid, "give the keys and --with CMD, or use --jsonl");
-  KV_TRY(check_ttl("--ttl", options.ttl));
+  KV_TRY(check_expiry_options(options.expiry));
   KV_ASSIGN(Session session, Session::open(flags));
   return options.json_lines ? transact_by_lines(session, options)
                             : transact_by_filter(session, options);

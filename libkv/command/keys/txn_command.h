@@ -12,13 +12,14 @@
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
 struct TxnOptions {
   std::vector<std::string> keys;
   std::optional<std::string> with;  ///< The filter, a shell command.
-  std::optional<Duration> ttl;
+  ExpiryOptions expiry;
   bool json_lines = false, print = false;
 };
 

@@ -12,7 +12,6 @@
 #include "libkv/command/session.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/conflict_pause.h"
-#include "libkv/frontend/put_ttl.h"
 #include "libkv/frontend/snapshot_change.h"
 #include "libkv/model/register.h"
 
@@ -34,7 +33,7 @@ Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
   put.put = session.client().next_put_id();
   put.key = SharedBytes::copy_of(options.key);
   put.value = got.record.siblings.at(0).value;
-  put.ttl = carried_ttl(options.ttl);
+  set_expiry(options.expiry, &put);
   put.mode = PutMode::over_context;
   put.context = got.record.context;
   return put;
@@ -59,21 +58,25 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
   KV_ASSIGN(std::string changed,
             options.add ? add_to_value(options.key, is_there ? value : "0", *options.add)
                         : run_filter({*options.with, {}, bytes_max}, value));
+  if (changed.empty() && !options.allows_empty)
+    return fail(is_there ? empty_output_error()
+                         : Error{ErrorKind::not_found,
+                                 printable(options.key) +
+                                     ": no such key, and CMD printed nothing: nothing was stored"});
   if (!is_there && changed.empty()) return std::nullopt;
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();
   put.key = SharedBytes::copy_of(options.key);
   put.value = SharedBytes(std::move(changed));
-  put.ttl = carried_ttl(options.ttl);
-  if (options.add && !options.ttl && is_there && got.record.siblings.at(0).expiry)
-    session.expire_at(*got.record.siblings.at(0).expiry, &put);
+  set_expiry_of_edit(options.expiry, got.record, options.add ? Renewal::none : Renewal::by_keyspace,
+                     &put);
   require_unchanged(got.record, &put);
   return put;
 }
 
 Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
                         const Messages& messages) {
-  if (options.with ? options.with->empty() : !options.ttl && !options.add)
+  if (options.with ? options.with->empty() : !options.expiry.is_set() && !options.add)
     return fail(ErrorKind::invalid,
                 "no filter: use --with CMD or --add N to change the value, or --ttl to renew it");
   if (options.with && options.add)
@@ -81,7 +84,7 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
   if (options.add && !decimal_sum("0", *options.add))
     return fail(ErrorKind::invalid, "--add " + printable(*options.add) +
                                         ": not a decimal number such as 1, -5 or 0.25");
-  KV_TRY(check_ttl("--ttl", options.ttl));
+  KV_TRY(check_expiry_options(options.expiry));
   KV_ASSIGN(Session session, Session::open(flags));
   for (ConflictPause pause(session.client(), session.settings().timeout);;) {
     msg::ClientGet get = session.request<msg::ClientGet>();
@@ -90,11 +93,7 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
     const bool is_absent = got.answer == Answer::not_found && got.detail.empty();
     if (got.answer != Answer::ok && !is_absent) return fail(error_of_read(got.answer, got.detail));
     KV_ASSIGN(std::optional<msg::ClientPut> put, next_put(session, options, got));
-    if (!put) {
-      messages.say(printable(options.key) +
-                   ": no such key, and CMD printed nothing: nothing was stored");
-      return ExitCode::done;
-    }
+    if (!put) return ExitCode::done;
     const SharedBytes value = put->value;
     const msg::PutDone done = session.client().put(std::move(*put));
     if (done.answer == Answer::ok)

@@ -12,15 +12,16 @@
 #include "libkv/cli/client_options.h"
 #include "libkv/cli/exit_code.h"
 #include "libkv/cli/message.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
 struct UpdateOptions {
   std::string key;
   std::optional<std::string> with;  ///< The filter, a shell command.
-  std::optional<std::string> add;   ///< Without this or `with`, only `ttl` is renewed.
-  bool print = false, if_present = false;
-  std::optional<Duration> ttl;
+  std::optional<std::string> add;   ///< Without this or `with`, only the expiry changes.
+  bool print = false, if_present = false, allows_empty = false;
+  ExpiryOptions expiry;
 };
 
 ExitCode run_update(const UpdateOptions& options, const ClientFlags& flags,

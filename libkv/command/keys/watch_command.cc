@@ -16,6 +16,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
 #include "libkv/frontend/answers.h"
+#include "libkv/frontend/put_ttl.h"
 
 namespace kv {
 
@@ -81,11 +82,11 @@ class WatchLoop {
   Instant now() { return session_.clock().now(); }
 
   /// Asking for the cluster's time costs a request, so that is done only when it is needed.
-  bool expires(const ClientReply& reply) const {
+  static bool expires(const ClientReply& reply) {
     const auto* got = std::get_if<msg::GetDone>(&reply);
-    return got != nullptr && !options_.keys.empty() &&
-           std::ranges::any_of(got->record.siblings,
-                               [](const Sibling& each) { return each.expiry.has_value(); });
+    return got != nullptr && std::ranges::any_of(got->record.siblings, [](const Sibling& each) {
+             return each.expiry.has_value();
+           });
   }
 
   Status perform(WatcherActions actions) {

@@ -119,7 +119,7 @@ Status Lease::raise_fence() {
   const uint64_t next = std::max(*last + 1, now);
   msg::ClientPut put = put_if(key, stored ? std::optional(stored->version) : std::nullopt);
   put.value = SharedBytes(std::to_string(next));
-  if (keyspace_has_ttl_) session_->expire_at(kNeverExpires, &put);
+  if (keyspace_has_ttl_) set_expiry({.never = true}, &put);
   if (const Result<Version> sent = send(std::move(put)); !sent) {
     // A put of an earlier holder may have arrived late.
     const bool is_conflict = sent.error().kind == ErrorKind::conflict;

@@ -34,7 +34,7 @@ void describe_mint(const msg::ClientPut& request, const Plan& plan, const MintSi
   mint->value = request.value;
   mint->restores = request.restores;
   if (!request.tombstone) {
-    mint->ttl = request.ttl != Duration::zero() ? request.ttl : plan.keyspace->ttl;
+    mint->ttl = request.ttl;
     mint->expires_at = request.expires_at;
   }
   if (site.hint) mint->hint_for = members_of(plan.list.slots[site.slot]).to_vector();

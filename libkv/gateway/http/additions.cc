@@ -4,7 +4,6 @@
 
 #include "libkv/cli/message.h"
 #include "libkv/command/keys/decimal_sum.h"
-#include "libkv/command/session.h"
 #include "libkv/frontend/put_ttl.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/model/register.h"
@@ -78,6 +77,7 @@ void Additions::on_get(Queues::iterator entry, const msg::GetDone& got) {
 
   std::vector<Addition> later;
   size_t sums_bytes = 0;
+  ExpiryOptions lifetime;
   for (Addition& each : std::exchange(queue.batch, {})) {
     HttpExchange& exchange = *each.exchange;
     if (!is_read) {
@@ -95,14 +95,13 @@ void Additions::on_get(Queues::iterator entry, const msg::GetDone& got) {
     } else {
       put.value = each.sum = SharedBytes(std::move(*sum));
       sums_bytes += put.value.size();
-      if (each.route.ttl) put.ttl = carried_ttl(each.route.ttl);
+      if (each.route.lifetime.is_set()) lifetime = each.route.lifetime;
       queue.batch.push_back(std::move(each));
     }
   }
   queue.waiting.insert(queue.waiting.begin(), later.begin(), later.end());
   if (queue.batch.empty()) return get(entry);
-  const std::optional<WallTime> expiry = exists ? got.record.siblings.front().expiry : std::nullopt;
-  if (expiry && put.ttl == Duration::zero()) set_expiry(*expiry, link_.wall(), &put);
+  set_expiry_of_edit(lifetime, got.record, Renewal::none, &put);
   link_.send(std::move(put), [this, entry](const ClientReply& reply) {
     on_put(entry, std::get<msg::PutDone>(reply));
   });

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "libkv/base/hash.h"
-#include "libkv/command/keys/bulk_put.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
 #include "libkv/gateway/http/key_requests.h"
@@ -18,8 +17,10 @@ Result<size_t> BulkLoad::BodySource::read(std::span<char> into) {
   return count;
 }
 
-BulkLoad::BulkLoad(BytesView body, Options options, Instant now)
-    : options_(std::move(options)), last_progress_(now) {
+BulkLoad::BulkLoad(BytesView body, Options options, Instant now, WallTime wall)
+    : options_(std::move(options)),
+      fields_(options_.keeps_expiry, [wall] { return wall; }),
+      last_progress_(now) {
   source_.body = body;
   rewind();
 }
@@ -44,9 +45,11 @@ void BulkLoad::rewind() {
                                          .refuses_conditions = true});
 }
 
-Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, WallTime wall) const {
+Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, ClusterId cluster) {
+  if (record.source && cluster.is_none())
+    return fail(ErrorKind::unavailable, "no coordinator has answered");
   msg::ClientPut put = options_.model;
-  KV_TRY(apply_record_options(record, options_.keeps_expiry, wall, &put));
+  KV_TRY(fields_.apply(record, cluster, &put));
   put.key = SharedBytes::copy_of(record.key);
   put.value = SharedBytes::copy_of(record.value);
   return put;
@@ -57,7 +60,7 @@ bool BulkLoad::can_read(Instant now) {
          !(held_ && keys_in_flight_.contains(hash64(held_->key.view())));
 }
 
-std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, WallTime wall) {
+std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId cluster) {
   if (!held_) {
     const Result<std::optional<ReadRecord>> read = reader_->next();
     if (!read) {
@@ -76,10 +79,10 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, WallTime w
       return std::nullopt;
     }
     outcomes_.push_back(0);
-    has_dropped_expiry_ |= record->expiry && !record->ttl && !options_.keeps_expiry;
-    Result<msg::ClientPut> put = put_of(*record, wall);
+    Result<msg::ClientPut> put = put_of(*record, cluster);
     if (!put || given_up_) {
       reject(outcomes_.size() - 1, put ? given_up_.value_or(Error()) : put.error());
+      if (!given_up_) rejected_keys_.emplace(hash64(record->key), outcomes_.size() - 1);
       return std::nullopt;
     }
     held_ = std::move(*put);
@@ -90,6 +93,7 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, WallTime w
   NumberedPut next{next_number_++, std::move(*held_)};
   held_.reset();
   sent_[next.number] = {outcomes_.size() - 1, key_hash,
+                        next.put.mode == PutMode::over_what_is_there,
                         limit_.start(demand_of(next.put).cost, now)};
   return next;
 }
@@ -103,12 +107,18 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
   if (!has_failed) last_progress_ = now;
   if (done.answer == Answer::ok) {
     ++stored_;
+    for (auto [each, end] = rejected_keys_.equal_range(sent.key_hash);
+         sent.replaces && each != end;) {
+      const auto rejected = each++;
+      if (rejected->second < sent.record) outcomes_[rejected_keys_.extract(rejected).mapped()] = 0;
+    }
     return;
   }
   const bool is_missing = lacks_keyspace(done.answer, done.detail);
   const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
                                  : error_of_change(done.answer, done.detail);
   reject(sent.record, error);
+  rejected_keys_.emplace(sent.key_hash, sent.record);
   if (is_missing || error.kind == ErrorKind::denied) {
     fatal_ = error;
     give_up(error);
@@ -146,9 +156,6 @@ HttpResponse BulkLoad::response() const {
   if (has_unknown_ || has_unavailable_) response.status = has_unknown_ || stored_ > 0 ? 504 : 503;
   if (response.status == 503) response.headers.emplace_back("Retry-After", "1");
   if (rejected_ > 0) response.headers.emplace_back("Content-Type", kJsonLinesType);
-  if (has_dropped_expiry_)
-    response.headers.emplace_back("Kv-Warning",
-                                  "the records' expiry is not stored; ?keep-expiry stores it");
   return response;
 }
 

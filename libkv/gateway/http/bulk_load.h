@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "libkv/cli/record_reader.h"
+#include "libkv/command/keys/record_fields.h"
 #include "libkv/gateway/http/route.h"
 #include "libkv/protocol/messages/client_messages.h"
 #include "libkv/transport/load_limit.h"
@@ -32,7 +33,7 @@ class BulkLoad {
   };
 
   /// `body` must outlive it.
-  BulkLoad(BytesView body, Options options, Instant now);
+  BulkLoad(BytesView body, Options options, Instant now, WallTime wall);
 
   /// Estimates the memory that a load needs beside its body and its puts in flight.
   static size_t working_bytes(BytesView body, size_t value_bytes_max);
@@ -41,7 +42,7 @@ class BulkLoad {
   /// False if a reply must arrive first, or all lines have been read.
   bool can_read(Instant now);
   /// Reads one line, and returns its put if that is to be sent now. REQUIRES: can_read().
-  std::optional<NumberedPut> read_line(Instant now, WallTime wall);
+  std::optional<NumberedPut> read_line(Instant now, ClusterId cluster);
   void on_reply(uint64_t number, const msg::PutDone& done, Instant now);
   /// Rejects all records that have not been sent.
   void give_up(const Error& why);
@@ -66,15 +67,17 @@ class BulkLoad {
   struct Sent {
     size_t record;
     uint64_t key_hash;
+    bool replaces;  ///< All values of its key.
     LoadLimit::Load load;
   };
 
   void rewind();
-  Result<msg::ClientPut> put_of(const KeyValue& record, WallTime wall) const;
+  Result<msg::ClientPut> put_of(const KeyValue& record, ClusterId cluster);
   void reject(size_t record, const Error& error);
   bool is_refused_whole() const { return fatal_ && stored_ == 0 && !has_unknown_; }
 
   const Options options_;
+  RecordFields fields_;
   BodySource source_;
   std::unique_ptr<RecordReader> reader_;
   LoadLimit limit_{LoadLimit::kNarrow};
@@ -87,10 +90,11 @@ class BulkLoad {
   std::optional<Error> fatal_;     // An error that concerns the whole request.
   std::vector<uint8_t> outcomes_;  // For each well-formed record, an index of `reasons_`.
   std::vector<std::string> reasons_{""};
+  /// The rejected records by the hashes of their keys. A retry of one must not undo a later one.
+  std::multimap<uint64_t, size_t> rejected_keys_;
   size_t reported_ = 0;  // The second pass has read so many of these records.
   uint64_t stored_ = 0, rejected_ = 0;
-  bool is_read_ = false, has_unknown_ = false, has_unavailable_ = false,
-       has_dropped_expiry_ = false;
+  bool is_read_ = false, has_unknown_ = false, has_unavailable_ = false;
 };
 
 }  // namespace kv::http

@@ -181,10 +181,11 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
   switch (route->kind) {
     case Route::Kind::get: {
       msg::ClientGet get = get_for(*route);
-      return link_.send(std::move(get), [exchange,
-                                         asked = std::move(*route)](const ClientReply& reply) {
-        exchange->respond(response_to_get(asked, exchange->request, std::get<msg::GetDone>(reply)));
-      });
+      return link_.send(
+          std::move(get), [this, exchange, asked = std::move(*route)](const ClientReply& reply) {
+            exchange->respond(response_to_get(asked, exchange->request,
+                                              std::get<msg::GetDone>(reply), link_.cluster()));
+          });
     }
     case Route::Kind::put:
     case Route::Kind::remove:

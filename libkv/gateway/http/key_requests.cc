@@ -52,12 +52,13 @@ HttpResponse key_error(const Route& route, Answer answer, const std::string& det
   return response;
 }
 
-HttpResponse siblings_response(const Route& route, const Record& record) {
+HttpResponse siblings_response(const Route& route, const Record& record, ClusterId cluster) {
+  const KeyspaceName origin{cluster, route.keyspace};
   StringSink lines;
   RecordWriter writer(lines, RecordFormat::json_lines);
   // JSON Lines can hold any record, and a string takes any write.
   static_cast<void>(
-      show(route.key.value_or(""), record, {.siblings = true, .context = true}, writer));
+      show(route.key.value_or(""), record, {.siblings = true, .origin = &origin}, writer));
   return {route.siblings ? 200u : 300u,
           {{"Content-Type", kJsonLinesType}},
           SharedBytes(std::move(lines.text))};
@@ -141,7 +142,7 @@ msg::ClientGet get_for(const Route& route) {
 }
 
 HttpResponse response_to_get(const Route& route, const HttpRequest& request,
-                             const msg::GetDone& done) {
+                             const msg::GetDone& done, ClusterId cluster) {
   const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
   const std::string context = context_to_text(done.record.context);
   HttpResponse response;
@@ -149,7 +150,7 @@ HttpResponse response_to_get(const Route& route, const HttpRequest& request,
     response = key_error(route, done.answer, done.detail, error_of_read(done.answer, done.detail));
     if (!is_missing) return response;
   } else if (route.siblings || done.record.siblings.size() != 1) {
-    response = siblings_response(route, done.record);
+    response = siblings_response(route, done.record, cluster);
   } else {
     response = value_response(request, done.record, context);
   }
@@ -176,7 +177,7 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
     request.body.shrink_to_fit();
     put.value = SharedBytes(std::exchange(request.body, {}));
   }
-  put.ttl = carried_ttl(route.ttl);
+  set_expiry(route.lifetime, &put);
   put.w = route.replicas;
   put.strict = route.strict;
   if (route.siblings) put.mode = PutMode::sibling;

@@ -16,7 +16,7 @@ inline constexpr const char* kJsonLinesType = "application/x-ndjson";
 
 msg::ClientGet get_for(const Route& route);
 HttpResponse response_to_get(const Route& route, const HttpRequest& request,
-                             const msg::GetDone& done);
+                             const msg::GetDone& done, ClusterId cluster = {});
 
 /// Errors: invalid (the request has a header that no write takes).
 Status check_write_headers(const HttpRequest& request);

@@ -103,8 +103,11 @@ Status read_write_options(Query& query, Route* route) {
     KV_TRY(query.flag("sibling", &route->siblings));
   }
   if (route->kind == Kind::load) KV_TRY(query.flag("keep-expiry", &route->keeps_expiry));
-  KV_TRY(query.value("ttl", parse_duration, &route->ttl));
-  return check_ttl("?ttl", route->ttl);
+  KV_TRY(query.value("ttl", parse_duration, &route->lifetime.ttl));
+  KV_TRY(query.flag("no-expiry", &route->lifetime.never));
+  if (route->keeps_expiry && route->lifetime.never)
+    return fail(ErrorKind::invalid, "?keep-expiry and ?no-expiry exclude each other");
+  return check_expiry_options(route->lifetime, "?");
 }
 
 Status read_read_options(Query& query, Route* route) {

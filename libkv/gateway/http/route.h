@@ -6,6 +6,7 @@
 #include <string>
 
 #include "libkv/command/bulk/key_scan.h"
+#include "libkv/frontend/put_ttl.h"
 #include "libkv/gateway/http_exchange.h"
 
 namespace kv::http {
@@ -33,7 +34,7 @@ struct Route {
   std::string addend;
   ScanRange range;
   std::optional<uint64_t> limit;
-  std::optional<Duration> ttl;
+  ExpiryOptions lifetime;
   uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;

@@ -111,11 +111,12 @@ class Streams::ScanStream final : public Stream {
     HttpHeaders headers;
     if (page.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(page.doubtful));
     begin(kJsonLinesType, std::move(headers));
+    const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
     StringSink lines;
     RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
     // The only possible error is a key with siblings, and its line says so.
     for (const msg::KeyRecord& found : page.records)
-      static_cast<void>(write_scanned(found, options_, writer));
+      static_cast<void>(write_scanned(found, options_, origin, writer));
     exchange_->write(lines.text);
   }
 
@@ -204,15 +205,26 @@ class Streams::WatchStream final : public Stream {
 class Streams::LoadStream final : public Stream {
  public:
   LoadStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
-             BulkLoad::Options options, size_t working_bytes)
+             const BulkLoad::Options& options, size_t working_bytes)
       : Stream(owner, id, std::move(exchange)),
-        load_(exchange_->request.body, std::move(options), owner.link_.now()),
+        load_(exchange_->request.body, options, owner.link_.now(), owner.link_.wall()),
         working_bytes_(working_bytes) {
+    // Only a reply shows which cluster this is.
+    is_probing_ = owner.link_.cluster().is_none() &&
+                  exchange_->request.body.find("\"source\"") != std::string::npos;
+    if (is_probing_) {
+      msg::ClientGet probe;
+      probe.keyspace = options.model.keyspace;
+      probe.key = SharedBytes::copy_of("source");
+      send(0, std::move(probe));
+    }
     owner_.load_bytes_ += working_bytes_;
   }
   ~LoadStream() override { owner_.load_bytes_ -= working_bytes_; }
 
   bool advance() override {
+    if (is_probing_ && std::exchange(replies_, {}).empty()) return true;
+    is_probing_ = false;
     if (!load_.is_settled()) store_some();
     if (!load_.is_settled()) return true;
     if (!load_.lists_rejects()) {
@@ -239,7 +251,8 @@ class Streams::LoadStream final : public Stream {
     const auto has_room = [&link] { return link.held_bytes() < link.memory_bytes() / 16; };
     for (size_t lines = 0; load_.can_read(now) && (load_.in_flight() == 0 || has_room()); ++lines) {
       if (lines == kStepLines || load_.offset() > end) return owner_.woken_.push_back(id_);
-      if (auto next = load_.read_line(now, link.wall())) send(next->number, std::move(next->put));
+      if (auto next = load_.read_line(now, link.cluster()))
+        send(next->number, std::move(next->put));
     }
   }
 
@@ -256,6 +269,7 @@ class Streams::LoadStream final : public Stream {
   }
 
   BulkLoad load_;
+  bool is_probing_ = false;
   const size_t working_bytes_;
 };
 

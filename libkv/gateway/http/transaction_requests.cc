@@ -24,18 +24,20 @@ Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request)
   msg::ClientTxn txn;
   txn.keyspace = route.keyspace;
   StringSource body(std::exchange(request.body, {}));
-  KV_ASSIGN(txn.keys, read_transaction_lines(body, carried_ttl(route.ttl)));
+  KV_ASSIGN(txn.keys, read_transaction_lines(body, route.lifetime));
   KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
   return txn;
 }
 
-HttpResponse response_to_transaction(const std::string& keyspace, const std::vector<size_t>& reads,
+HttpResponse response_to_transaction(const KeyspaceName& origin, const std::vector<size_t>& reads,
                                      const msg::PutDone& done) {
-  if (lacks_keyspace(done.answer, done.detail)) return error_response(missing_keyspace(keyspace));
+  if (lacks_keyspace(done.answer, done.detail))
+    return error_response(missing_keyspace(origin.keyspace));
   if (done.answer != Answer::ok) return error_response(error_of_transaction(done));
   if (reads.empty()) return {204};
-  return {
-      200, {{"Content-Type", kJsonLinesType}}, SharedBytes(transaction_result_lines(done, reads))};
+  return {200,
+          {{"Content-Type", kJsonLinesType}},
+          SharedBytes(transaction_result_lines(done, reads, origin))};
 }
 
 }  // namespace
@@ -52,9 +54,10 @@ void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& 
         busy_response("the values that are being written are over http.memory; retry"));
   Result<msg::ClientTxn> txn = transaction_for(route, exchange->request);
   if (!txn) return exchange->respond(error_response(txn.error()));
-  auto respond = [exchange, keyspace = route.keyspace,
+  auto respond = [&link, exchange, keyspace = route.keyspace,
                   reads = read_keys_of(*txn)](const ClientReply& reply) {
-    exchange->respond(response_to_transaction(keyspace, reads, std::get<msg::PutDone>(reply)));
+    exchange->respond(
+        response_to_transaction({link.cluster(), keyspace}, reads, std::get<msg::PutDone>(reply)));
   };
   link.send(std::move(*txn), std::move(respond));
 }

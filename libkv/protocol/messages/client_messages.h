@@ -110,9 +110,13 @@ struct ClientPut {
   Duration extension{};
   bool follows_extension = false;  ///< An earlier try was sent with an extension.
   bool restores = false;           ///< It puts a saved sibling back, even beyond siblings_max.
+  bool never_expires = false;      ///< It overrides all other times, also the keyspace's.
+  /// The expiry of the value that this put edits. It applies if no other time is set, and the
+  /// keyspace has none.
+  WallTime earlier_expiry{};
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
-            ae, af, ag, ah, ai, aj)
-  static constexpr size_t kLaterFields = 21;
+            ae, af, ag, ah, ai, aj, ak, al)
+  static constexpr size_t kLaterFields = 23;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
 /// The detail of a failed put begins with this if a try with more time would do better. On the
@@ -163,9 +167,12 @@ struct TxnKey {
   Duration ttl{};         ///< Zero: the keyspace's.
   WallTime expires_at{};  ///< In place of `ttl`. 1970: not set.
   ConditionKind condition = ConditionKind::none;
-  Version version{};          ///< For ConditionKind::version.
-  SharedBytes expected = {};  ///< For ConditionKind::value.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
+  Version version{};           ///< For ConditionKind::version.
+  SharedBytes expected = {};   ///< For ConditionKind::value.
+  bool never_expires = false;  ///< As in ClientPut.
+  WallTime earlier_expiry{};   ///< As in ClientPut.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// Checks all conditions, and reads and changes all keys, at one moment. Answered by PutDone. It

@@ -223,7 +223,7 @@ class Import {
     if (put.value.size() > session_.settings().value_bytes_max) return leave_oversized(found);
     put.put = session_.client().next_put_id();
     put.key = SharedBytes::copy_of(found.key);
-    if (expiry) session_.expire_at(*expiry, &put);
+    if (expiry) put.expires_at = *expiry;
     if (options_.keep_existing) put.condition = ConditionKind::absent;
     const size_t bytes = put.key.size() + put.value.size() + 200;
     window_.add(found, std::move(put), bytes);
