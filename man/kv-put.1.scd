@@ -19,7 +19,7 @@ $ kv-put greeting hello
 $ kv-put photo:7 <photo.jpg
 ```
 
-If _VALUE_ is missing or *-*, the value is all of stdin. A terminal is read only with *-*.
+If _VALUE_ is missing or *-*, the value is all of stdin. A terminal or a partly read file needs *-*.
 
 ## Streams
 
@@ -58,7 +58,7 @@ record does not stop the others. The first ten failures and a summary go to stde
 	Save a single put's new context in _FILE_, which may be a pipe. A failed put leaves it unchanged.
 
 *--sibling*
-	Add the value as a sibling.
+	Add the value as a sibling. An lww or cp keyspace refuses this.
 
 *--if-absent*, *--if-present*, *--if-context* _FILE_
 	These need a cp keyspace. Store only if the key is absent, exists, or is unchanged since _FILE_ was saved. A purge invalidates
@@ -124,7 +124,7 @@ record does not stop the others. The first ten failures and a summary go to stde
 	Convert from _utf-8_ (the default), _windows-1252_ or _iso-8859-1_. A byte-order mark overrides this.
 
 *--backslashes*
-	Read backslash escapes, as cqlsh and MySQL write them; \\N is null. By default, escaped quotes are refused.
+	Read backslash escapes, as cqlsh and MySQL write them; \\N is null. By default, that and escaped quotes are refused.
 
 *--short-rows*
 	Treat a row's missing last cells as empty. Otherwise a row needs every cell that is stored, and a last row without a line end
@@ -183,7 +183,7 @@ replaces. Earlier rejects are kept as _FILE_.old. _FILE_ may be the command's in
 directory, and only one command can use it at a time.
 
 A resumed run continues the interrupted run's rejects. Any other run renames a leftover partial file to _FILE_.partial.XXXXXX,
-which you must load or delete.
+which you need to load only if that run's input is gone.
 
 # EXIT STATUS
 

@@ -55,7 +55,8 @@ A key or value that is not a string stands for its compact JSON. For binary data
 _if\_value\_b64_. The fields _timestamp_, _size_ and _source_ are ignored. Other fields, null values or conditions, and false flags
 are errors.
 
-*kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first.
+*kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first. *jq* 1.6 exits 0 unless its
+last input fails, so use *jq -s*.
 
 # OPTIONS
 

@@ -24,9 +24,9 @@ constexpr size_t kSampleBytes = 64 << 10;
 constexpr const char* kNotUtf8 =
     "not UTF-8: name the encoding with --encoding (Excel's is often windows-1252)";
 
-constexpr const char* kEscapedQuote =
-    "a backslash escapes a quote, as cqlsh and MySQL write it: use --backslashes, or --verbatim if "
-    "the backslash is data";
+constexpr const char* kHasEscape =
+    "has backslash escapes, as cqlsh and MySQL write them: use --backslashes, or --verbatim if the "
+    "backslashes are data";
 
 enum class CsvEncoding : uint8_t { utf8, latin1, windows_1252 };
 
@@ -79,11 +79,11 @@ BytesView column_name(BytesView cell) {
 }
 
 /// Returns the first line that only makes sense with backslash escapes, or 0.
-uint64_t line_with_escaped_quote(BytesView sample, char separator) {
+uint64_t line_with_escape(BytesView sample, char separator) {
   CsvParser parser(separator, sample.size() + 1);
   for (bool has_row = true; has_row;) {
     has_row = parser.feed(&sample);
-    if (parser.row().has_escaped_quote) return parser.row().line;
+    if (parser.row().has_escape) return parser.row().line;
   }
   return 0;
 }
@@ -175,10 +175,9 @@ class CsvReader final : public RecordReader {
     const CsvOptions& csv = options_.csv;
     const Result<char> found = take_separator(&sample);
     // The other rows of such a file would be misread without any sign.
-    if (const uint64_t line = csv.backslashes || csv.verbatim
-                                  ? 0
-                                  : line_with_escaped_quote(sample, found.value_or(',')))
-      return fail(ErrorKind::invalid, place_text(line) + ": " + kEscapedQuote);
+    if (const uint64_t line =
+            csv.backslashes || csv.verbatim ? 0 : line_with_escape(sample, found.value_or(',')))
+      return fail(ErrorKind::invalid, place_text(line) + ": " + kHasEscape);
     KV_ASSIGN(const char separator, found);
     const RecordLimits& limits = options_.limits;
     const bool trims =
@@ -196,6 +195,10 @@ class CsvReader final : public RecordReader {
     if (options_.csv.header) KV_TRY(take_header());
     KV_TRY(choose_columns());
     if (options_.csv.verbatim || rows_.empty()) return {};
+    if (!csv.header && rows_.front().raw == "key,value")
+      return fail(ErrorKind::invalid,
+                  place_text(rows_.front().line) +
+                      ": is a header: use --header, or --verbatim if it is a record");
     if (!trims && 2 * std::ranges::count_if(rows_, &CsvRow::has_padded_cell) > std::ssize(rows_))
       warn("most rows have cells that begin with a space, which is kept");
     check_first_record();
@@ -402,7 +405,7 @@ class CsvReader final : public RecordReader {
     if (row_.line == second_header_line_)
       return refuse(
           "the row looks like a second header: remove it, or use --verbatim if it is a record");
-    if (row_.has_escaped_quote && !options_.csv.verbatim) return refuse(kEscapedQuote);
+    if (row_.has_escape && !options_.csv.verbatim) return refuse(kHasEscape);
     if (is_null(key_column_) || (value_column_ && is_null(*value_column_)))
       return refuse("the key or the value is marked as missing (\\N)");
     if (row_.is_malformed)

@@ -46,6 +46,7 @@ void CsvParser::take_escaped(char c) {
 
 void CsvParser::end_cell() {
   cell_has_quote_ = false;
+  if (!backslashes_ && state_ == State::plain && row_.cells.back() == "\\N") row_.has_escape = true;
   if (!row_.null_cells.empty() && row_.cells[row_.null_cells.back()] != "N")
     row_.null_cells.pop_back();
   if (trims_ && state_ == State::plain)
@@ -83,7 +84,7 @@ bool CsvParser::take(char c) {
     // JSON without CSV's quotes has such backslashes, too, but not before its first quote.
     const bool is_first_quote = c == '"' && !std::exchange(cell_has_quote_, true);
     if (!backslashes_ && (follows_quote || is_first_quote) && row_.cells.back().ends_with('\\'))
-      row_.has_escaped_quote = true;
+      row_.has_escape = true;
     if (c == '"' && !std::exchange(row_.has_stray_quote, true))
       row_.has_late_quote = row_.cells.back().find_first_not_of(' ') == std::string::npos;
     keep(c);
@@ -125,7 +126,7 @@ void append_csv_cell(std::string& out, BytesView cell) {
   // All that detect_separator() or the start of an input could take for something else.
   const bool is_quoted = cell.find_first_of("\",;|\t\r\n") != BytesView::npos ||
                          cell.starts_with(' ') || cell.starts_with(kByteOrderMark) ||
-                         cell.starts_with("sep=");
+                         cell.starts_with("sep=") || cell == "\\N";
   if (is_quoted) out += '"';
   if (needs_formula_guard(cell)) out += '\'';
   for (const char c : cell) out.append(c == '"' ? 2 : 1, c);

@@ -12,13 +12,13 @@ namespace kv {
 
 struct CsvRow {
   std::vector<std::string> cells;
-  uint64_t line = 0;                    ///< Where it begins, from 1.
-  std::string raw;                      ///< The start of its text.
-  bool is_too_long = false;             ///< Then `cells` are incomplete.
-  bool has_stray_quote = false;         ///< Within a cell that is not quoted. It is kept.
-  bool has_late_quote = false;          ///< A quote follows the spaces at a cell's start.
-  bool is_malformed = false;            ///< Text follows a closing quote.
-  bool has_escaped_quote = false;       ///< A backslash precedes a quote that breaks RFC 4180.
+  uint64_t line = 0;             ///< Where it begins, from 1.
+  std::string raw;               ///< The start of its text.
+  bool is_too_long = false;      ///< Then `cells` are incomplete.
+  bool has_stray_quote = false;  ///< Within a cell that is not quoted. It is kept.
+  bool has_late_quote = false;   ///< A quote follows the spaces at a cell's start.
+  bool is_malformed = false;     ///< Text follows a closing quote.
+  bool has_escape = false;       ///< A cell is `\N`, or has an escaped quote that breaks RFC 4180.
   std::vector<size_t> null_cells = {};  ///< With backslashes: the indices of those that are `\N`.
   bool has_padded_cell = false;         ///< A space follows a separator.
   bool has_tight_cell = false;          ///< Text or a quote follows a separator directly.

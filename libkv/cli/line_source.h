@@ -30,6 +30,10 @@ struct LineSource {
 /// Returns nothing for a field that has another meaning in somebody's own records.
 std::optional<LineSource> parse_source(BytesView text);
 
+/// Returns true if the line is one of several siblings. Retrying it replaces no later value.
+inline bool is_of_siblings(BytesView text) {
+  return parse_source(text).value_or(LineSource()).siblings != 1;
+}
 std::string source_for_retry(BytesView text);
 
 }  // namespace kv

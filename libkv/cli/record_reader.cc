@@ -352,7 +352,7 @@ class JsonLinesReader final : public LineReader {
  private:
   ReadRecord parse_object(BytesView line) {
     const CsvOptions& fields = options_.csv;
-    if (fields.key_column == "key" && is_rejects_line(line))
+    if (is_rejects_line(line))
       return bad("the line is from a file of --rejects: retry it without --key-column", line);
     auto parsed = parse_keyed_object(line, *fields.key_column, fields.value_column);
     if (!parsed) return bad(parsed.error().what, line);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
+#include "libkv/model/ttl.h"
 
 namespace kv {
 
@@ -219,8 +220,9 @@ void Watcher::on_get(const std::string& key, msg::GetDone done, Instant now, Wal
 void Watcher::note_expiry(const std::string& key, const Record& record, Instant now,
                           WallTime wall) {
   constexpr std::chrono::microseconds kSoonest = 50ms;
-  // A range may have too many keys to read each of them every minute.
-  const std::chrono::microseconds latest = target_.keys.empty() ? 3600s : 60s;
+  // A range may have too many keys to read each of them every minute, unless the time is unknown.
+  const bool rereads = !target_.keys.empty() || wall == WallTime();
+  const std::chrono::microseconds latest = rereads ? 60s : kTtlMax / 1s * 1s;
   std::optional<WallTime> first;
   for (const Sibling& sibling : record.siblings)
     if (sibling.expiry) first = std::min(*sibling.expiry, first.value_or(WallTime::max()));

@@ -176,6 +176,9 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);
   if (keyspace.kind == KeyspaceKind::cp)
     return take(cp_.put(client, std::move(request), keyspace, now), now);
+  if (request.mode == PutMode::sibling && keyspace.last_write_wins)
+    return no("keyspace " + request.keyspace +
+              " is lww, so a sibling would replace the key's value: merge the values first");
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: they need a keyspace made with --kind cp");

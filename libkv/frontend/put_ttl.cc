@@ -5,7 +5,6 @@
 
 #include "libkv/cli/time_argument.h"
 #include "libkv/cli/units.h"
-#include "libkv/model/ttl.h"
 
 namespace kv {
 

@@ -9,6 +9,7 @@
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
 #include "libkv/model/record.h"
+#include "libkv/model/ttl.h"
 
 namespace kv {
 
@@ -29,9 +30,6 @@ struct ExpiryOptions {
 
 /// `prefix` is "--" or "?". Errors: invalid.
 Status check_expiry_options(const ExpiryOptions& options, const std::string& prefix = "--");
-
-/// A coordinator of 0.6.0 stores this time, the year 2100, for a value that must never expire.
-inline constexpr WallTime kNeverExpires{4'102'444'800s};
 
 /// Returns when the last sibling expires; none if one never does.
 std::optional<WallTime> last_expiry(const Record& record);

@@ -306,8 +306,10 @@ put_next() {
   assert_exit 0 "${add[@]}" --if-absent
   assert_exit 7 as shop kv-get order
   kv-access remove shop
-  assert_exit 0 "${add[@]}"
-  assert_message 'had been revoked, and works again'
+  assert_exit 2 "${add[@]}"
+  assert_message --readmit
+  assert_exit 7 as shop kv-get order
+  assert_exit 0 "${add[@]}" --readmit
   assert_equal "$(as shop kv-get order)" 17
   assert_exit 0 "${add[@]}" --if-absent
   assert_exit 1 grep warning err

@@ -51,7 +51,7 @@ saved_keys() {
   kv-cluster start 4
   kv-dump --from backups >copy
   for dump in part copy; do
-    assert_exit 0 kv-restore --timeout 20s <"$dump"
+    assert_exit 1 kv-restore --timeout 20s <"$dump"
     grep 'the dump is incomplete' err
   done
 }

@@ -55,7 +55,7 @@ contents() {
   assert_exit 7 "${shop[@]}" kv-get short
 
   # A second run changes nothing.
-  assert_exit 0 kv-restore --from backups
+  assert_exit 0 kv-restore --from backups --yes
   contents | diff before -
 }
 
@@ -107,11 +107,11 @@ is_writing() {
   kv-backup backups
   kv-cluster down --purge
   start_cluster 1 --partitions 4 --set value_bytes_max=1000
-  assert_exit 2 kv-restore --from backups --resume progress
-  assert_exit 2 kv-restore --from backups --resume progress
+  assert_exit 2 kv-restore --from backups --resume progress --yes
+  assert_exit 2 kv-restore --from backups --resume progress --yes
   kv-cluster down --purge
   start_cluster 1 --partitions 4
-  kv-restore --from backups --resume progress
+  kv-restore --from backups --resume progress --yes
   assert_equal "$(kv-scan --keys)" $'a\nb'
 }
 

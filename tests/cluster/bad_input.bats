@@ -351,8 +351,8 @@ client_commands=('kv-put k v' 'kv-get k' 'kv-get -0 k j' 'kv-del k' kv-scan kv-s
 @test "--resume beyond the end of the input: exit 2, and its file stays" {
   use_shared_cluster 1 --partitions 8
   printf '%s\tv\n' a b >lines
-  assert_exit 0 kv-put --tsv --resume position <lines
-  assert_exit 0 kv-put --tsv --resume position <lines
+  assert_exit 0 kv-put --tsv --resume position --keep-position <lines
+  assert_exit 0 kv-put --tsv --resume position --keep-position <lines
   printf '%s\tv\n' c >lines
   assert_exit 2 kv-put --tsv --resume position <lines
   assert_message 'position: 2 records are already done, but the input has only 1'

@@ -54,7 +54,7 @@ scanned_keys() {
   fails_with 'invalid: a key of 1025 bytes' put "$(printf '%01025d' 0)" v
   head -c 2000000 /dev/zero | fails_with invalid put_stdin k
   fails_with 'invalid: ttl: must be more' put k v ttl=0
-  fails_with 'invalid: ttl: at most' put k v ttl=9223372036854775807
+  fails_with 'invalid: ttl: at most' put k v ttl=9223372036854775806
   fails_with "invalid: keyspace $KV_KEYSPACE has no atomic updates" add k 1
   fails_with invalid transfer a b
   assert_equal "$(kv-scan --count)" 0
@@ -122,7 +122,7 @@ expiries() {
 @test "an edit keeps the expiry, also never, and renews it in a keyspace with a ttl" {
   use_shared_cluster
   use_cp_keyspace
-  fails_with not_found get_expiry count
+  fails_with 'not found' get_expiry count
   printf '{"key":"%s","value":"100","expiry":"2051-01-31T12:00:00Z"}\n' count joined a | kv-put --jsonl
   edit_all
   assert_equal "$(expiries)" "$(date -d 2051-01-31T12:00:00Z +%s)"

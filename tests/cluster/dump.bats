@@ -105,7 +105,7 @@ siblings_of() {
   kv-keyspace create "$KV_KEYSPACE-brief" --ttl 500ms
   KV_KEYSPACE+=-brief
   assert_exit 0 kv-restore <before
-  assert_regex "$(kv-get --meta forever | jq -r .expiry)" '^2100-01-01'
+  assert_equal "$(kv-get --meta forever | jq -r .expiry)" null
   assert_exit 0 kv-restore <before
   grep -q 'restored 0, unchanged 1' err
 }
@@ -246,10 +246,10 @@ PYTHON
   wait "$restore" || true
   exec 9>&-
   grep -qE '^[0-9]+$' position
-  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position --keep-position <whole
   assert_equal "$(<position)" 1759
   kv-dump --keyspace "$KV_KEYSPACE-copy" 2>err | cmp - whole
-  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position --keep-position <whole
   grep -q 'read 1759, skipped 1759, restored 0 in' err
   kv-dump --prefix many: >part 2>err
   assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <part

@@ -25,7 +25,7 @@ PYTHON
 @test "a tree with names of every kind comes back as it was" {
   use_shared_cluster 3 --partitions 16
   make_tree
-  assert_exit 0 kv-put --files tree
+  assert_exit 0 kv-put --files --follow-links tree
   grep -qE '^kv-put: stored [0-9]+ files, [0-9]+ bytes in [0-9.]+ s$' err
   kv-scan --keys -0 | kv-get -0 --to back -
   diff -r tree back/tree

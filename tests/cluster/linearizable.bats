@@ -47,7 +47,8 @@ use_shared_linearizable() {
   assert_equal "$status" 2
   assert_equal "$(kv-get a)" 1
   # Nothing from nothing is no value.
-  kv-update nobody --with 'jq -c .x' 2>err
+  assert_exit 1 kv-update nobody --with 'jq -c .x'
+  assert_exit 0 kv-update nobody --with 'jq -c .x' --allow-empty
   grep -q 'nobody: no such key, and CMD printed nothing' err
   run kv-get nobody
   assert_equal "$status" 1
@@ -166,7 +167,7 @@ has_counted() {
   kv-update --ttl 1h hits --with 'echo 1'
   kv-get --meta hits | jq -e 'def seconds: .[:19] + "Z" | fromdate;
     (.expiry | seconds) - (.timestamp | seconds) | . > 3590 and . < 3610' >/dev/null
-  kv-update hits --with 'echo 2'
+  kv-update hits --with 'echo 2' --no-expiry
   assert_equal "$(kv-get --meta hits | jq .expiry)" null
   assert_exit 2 kv-update --ttl 0s hits --with 'echo 3'
   assert_message '--ttl: must be more than 0s'

@@ -268,9 +268,10 @@ lose_one_of_two_holders() {
   await 60 has_trouble 'no whole copy is left of partitions? [0-9, ]+ of keyspace one: .*kv-member accept-loss'
   await_reason 1 'kv-member accept-loss' kv-wait --settled --timeout 1s
 
-  # Sloppy requests succeed.
-  assert_exit 0 kv-scan --tsv
-  assert_equal "$(wc -l <out)" "$left"
+  # Sloppy requests succeed. A scan prints what is left, and ends in a mark that keys are missing.
+  assert_exit 3 kv-scan --tsv
+  assert_equal "$(grep -c ^k out) $(tail -n 1 out)" "$left "$'\\N\t\\N'
+  sed -i '$d' out
   lost=$(pairs 40 value | comm -23 - out | head -n 1 | cut -f 1)
   assert_exit 1 kv-get "$lost"
   assert_exit 3 kv-get --timeout 1s --strict "$lost"

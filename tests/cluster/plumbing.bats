@@ -84,7 +84,7 @@ traced() {
 @test "empty values are values" {
   use_shared_cluster
   kv-put by-argument ''
-  kv-put by-stdin </dev/null
+  kv-put by-stdin --allow-empty </dev/null
   : >nothing
   kv-put --file nothing by-file
   printf 'nul\0\0' | kv-put -0
@@ -110,19 +110,11 @@ traced() {
   printf '%s\n' a b c >keys
   while read -r k; do kv-put --value "" "seen:$k"; done <keys
   kv-scan --tsv | cmp - <(printf 'seen:%s\t\n' a b c)
-  # Without a value the first round takes what the loop was to read, and says so.
-  while read -r k; do kv-put "rest:$k"; done <keys 2>err
-  assert_equal "$(kv-get rest:a)" $'b\nc'
-  assert_message 'rest:a: stdin was already partly read'
-  printf '%s\n' '1 one' '2 two' >pairs
-  while read -r k v; do kv-put "$v"; done <pairs 2>err
-  assert_message 'one: stdin was already partly read'
-  { read -r k && kv-put "rest:$k" -; } <keys 2>err
-  assert_equal "$(<err)" ''
-  # A header that somebody has read is no list.
-  { read -r k && kv-put body; } <keys 2>err
-  assert_equal "$(<err)" ''
-  assert_equal "$(kv-get body)" $'b\nc'
+  # Without a value, a put would take what the loop is to read.
+  while read -r k; do assert_exit 2 kv-put "rest:$k"; done <keys
+  assert_message 'stdin is partly read'
+  { read -r k && kv-put "rest:$k" -; } <keys
+  assert_equal "$(kv-scan --prefix rest: --tsv)" $'rest:a\tb\\nc\\n'
   assert_exit 0 kv-put whole <keys
   assert_equal "$(<err)" ''
   assert_exit 2 kv-put --value a k b
@@ -427,7 +419,7 @@ saves_nothing() {
   assert_exit 2 kv-del --prefix tmp: --yes k
   assert_exit 2 kv-del --yes k
   assert_exit 1 script -qec 'kv-del --prefix tmp:' /dev/null <<<no
-  grep -q 'delete 2500 keys that begin with tmp:? \[y/N\]' out
+  grep -q 'delete 2500 keys that begin with tmp: in keyspace test[0-9]*? \[y/N\]' out
   assert_equal "$(kv-scan --count)" 2502
   assert_exit 0 script -qec 'kv-del --prefix tmp:0' /dev/null <<<yes
   assert_equal "$(kv-scan --keys | paste -sd ' ')" 'tmp tmq'
@@ -650,13 +642,13 @@ os.execvp(sys.argv[1], sys.argv[1:])' kv-put --tsv --resume position <feed 2>err
   assert_equal "$(cat err.scan err.get | wc -c)" 0
 }
 
-@test "kv-del - warns once if it is given pairs in place of keys" {
+@test "kv-del - refuses pairs in place of keys" {
   use_shared_cluster 1 --partitions 8
   printf 'a\t1\nb\t2\n' | kv-put --tsv
   for format in --tsv --jsonl; do
     kv-scan "$format" >pairs
-    assert_exit 0 kv-del - <pairs
-    assert_equal "$(grep -c 'line 1: looks like a key with a value' err) $(wc -l <err)" '1 2'
+    assert_exit 2 kv-del - <pairs
+    assert_equal "$(grep -c 'line .: looks like a key with a value' err) $(wc -l <err)" '2 3'
   done
   kv-scan --keys >keys
   assert_exit 0 kv-del - <keys

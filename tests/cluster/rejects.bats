@@ -125,6 +125,18 @@ has_lines() {
   assert_equal "$(jq -r .raw bad) $(echo position*)" 'no tab position*'
 }
 
+@test "a resumed job keeps the rejects that another job has put in its file" {
+  setup_keyspace
+  printf 'no tab\na\t1\n' >lines
+  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
+  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad <<<$'x\t1\ny\t2'
+  kv-keyspace create "$missing"
+  # A run that was killed as it began leaves this file.
+  : >bad.partial
+  assert_exit 0 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
+  assert_equal "$(jq -r .key bad | xargs)" 'x y'
+}
+
 @test "a job that has reached its end does not block the next one" {
   setup_keyspace
   local night

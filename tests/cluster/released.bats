@@ -40,7 +40,7 @@ assert_contents() {
   assert_same "$1/keyspaces" "$filter" print_keyspaces
   mapfile -t names < <(jq -r .name "$1/keyspaces")
   # Where the clock is behind the archive's, its expired keys are still there.
-  local alive='select((.key | endswith("/expired")) and .expiry > (now | todate) | not)'
+  local alive='select((.key // "" | endswith("/expired")) and .expiry > (now | todate) | not)'
   assert_same "$1/records" "$alive | $filter" print_records "${names[@]}"
   [[ ! -e $1/clients ]] || assert_same "$1/clients" . print_clients
 }

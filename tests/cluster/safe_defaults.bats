@@ -152,6 +152,9 @@ edit_each() {
   assert_exit 2 kv-put --jsonl --keyspace "$other-missing" --rejects bad <lines
   tail -n 1 bad | kv-put --jsonl --keyspace "$other"
   assert_equal "$(values_of --keyspace "$other" several)" 'a b c'
+  kv-keyspace create "$other-lww" --lww
+  assert_exit 2 kv-put --jsonl --keyspace "$other-lww" <lines
+  grep -q 'stored 2, rejected 2' err
   kv-del --jsonl --keyspace "$other" <lines
   assert_equal "$(kv-scan --keys --keyspace "$other")" renamed
 }
@@ -215,8 +218,11 @@ edit_each() {
   local file
   for file in cqlsh mysql; do
     assert_exit 2 kv-put --csv <"$file"
-    assert_message 'line 1: a backslash escapes a quote'
+    assert_message 'line 1: has backslash escapes'
   done
+  assert_exit 2 kv-put --csv <<<$'a,C:\\\\dir\nb,\\N'
+  assert_message 'line 2: has backslash escapes'
+  assert_exit 2 kv-put --csv <<<$'key,value\na,b'
   assert_equal "$(kv-scan --count)" 0
   kv-put --csv --backslashes <cqlsh
   assert_exit 2 kv-put --csv --backslashes <mysql

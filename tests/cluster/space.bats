@@ -292,7 +292,7 @@ leave_free() {
   assert_exit 7 kv-restore --from backups
   grep -q 'raise it with kv-keyspace alter' <(tail -n 1 err)
   kv-keyspace alter logs --bytes-max 1GiB
-  kv-restore --from backups
+  kv-restore --from backups --yes
   assert_equal "$(kv-scan --count --keyspace logs)" 20
   kv-keyspace show logs --json | jq -e '.bytes_max == 1073741824'
 }

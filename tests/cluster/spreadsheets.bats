@@ -97,32 +97,29 @@ expiry_of() {
   kv-scan --meta --jsonl --prefix "$@" | jq -r .expiry
 }
 
-@test "an expiry is kept or its loss is reported, and --ttl alone renews a value" {
+@test "an expiry is kept, and --ttl alone renews a value" {
   use_shared_cluster 1 --partitions 4
   kv-put --ttl 1h30m lease mine
   kv-scan --jsonl --expiry >record
   kv-keyspace create "$KV_KEYSPACE-copy"
-  assert_exit 0 kv-put --keyspace "$KV_KEYSPACE-copy" --jsonl < <(cat record record)
-  assert_equal "$(grep -c -- --keep-expiry err)" 1
-  assert_equal "$(expiry_of lease --keyspace "$KV_KEYSPACE-copy")" null
-  kv-put --keyspace "$KV_KEYSPACE-copy" --jsonl --keep-expiry <record
+  kv-put --keyspace "$KV_KEYSPACE-copy" --jsonl <record
   assert_equal "$(expiry_of lease --keyspace "$KV_KEYSPACE-copy")" "$(expiry_of lease)"
 
   kv-update --ttl 3h lease
   assert_equal "$(kv-get lease)" mine
   [[ $(expiry_of lease) > $(expiry_of lease --keyspace "$KV_KEYSPACE-copy") ]]
   assert_exit 1 kv-update --ttl 3h absent
-  assert_exit 0 kv-put --ttl 1h lease </dev/null
-  assert_message 'kv-update --ttl'
+  assert_exit 2 kv-put --ttl 1h lease </dev/null
+  assert_message kv-update
 }
 
 @test "a wrong key column, a column that no value has, and a resume file of other values are named" {
   use_shared_cluster 1 --partitions 4
-  assert_exit 0 kv-put --csv --header < <(printf 'kind,id,name\nuser,1,Al\nuser,2,Bo\nuser,3,Cy\n')
+  assert_exit 0 kv-put --csv --header --key-column 1 < <(printf 'kind,id,name\nuser,1,Al\nuser,2,Bo\nuser,3,Cy\n')
   assert_equal "$(grep -c 'warning.*--key-column' err)" 1
   assert_exit 0 kv-scan --csv --column name --column Name
   assert_message '--column Name: no value has such a member'
-  kv-put --csv --resume position <<<'a,1'
+  kv-put --csv --resume position --keep-position <<<'a,1'
   assert_exit 2 kv-put --csv --resume position <<<'a,2'
   grep -q 'belongs to another input' err
 }

@@ -18,7 +18,9 @@ load mistakes
     await 60 reports "$member" '.node.verdict_is_overdue'
     kv-put k001 before
     assert_gets local 10 before
-    assert_holds local 10 before
+    # It cannot be known that these replicas have lost no key.
+    assert_exit 3 kv-scan --tsv --keyspace local
+    { pairs 10 before && printf '\\N\t\\N\n'; } | diff - out
     kv-put other value
     kv-del other
     assert_exit 1 kv-get other

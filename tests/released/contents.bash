@@ -13,7 +13,7 @@ print_records() (
   for name in "$@"; do
     kv-scan --keyspace "$name" --keys --jsonl --timeout 60s |
       kv-get --keyspace "$name" --siblings --meta --jsonl --timeout 60s - |
-      jq -c --arg keyspace "$name" '{$keyspace} + del(.context)' || return
+      jq -c --arg keyspace "$name" '{$keyspace} + del(.context, .source)' || return
   done
 )
 

@@ -139,7 +139,7 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
   put.put = next_put_;
   ++next_put_.number;
   const auto context = contexts_.find(key_);
-  if (random_.chance(options_.siblings)) {
+  if (random_.chance(options_.siblings) && !keyspace.last_write_wins) {
     put.mode = PutMode::sibling;
   } else if (context != contexts_.end() && random_.chance(options_.contexts)) {
     put.mode = PutMode::over_context;

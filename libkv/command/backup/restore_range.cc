@@ -35,8 +35,8 @@ class RangeChanges final : public KeySource {
       // One key is compared as a prefix, in which it comes first.
       if (!key || (!options_.keys.empty() && key->saved.key.view() != options_.prefix))
         return std::nullopt;
-      has_saved_key_ = has_saved_key_ || !key->saved.siblings.empty();
       KV_TRY(drop_expired(session_, &key->saved));
+      has_saved_key_ = has_saved_key_ || !key->saved.siblings.empty();
       uint64_t& count = count_for(*key);
       ++count;
       if (&count != &to_restore_ && &count != &to_delete_) continue;
@@ -129,7 +129,7 @@ Result<ExitCode> restore_prefix(Session& session, const Backup& backup,
   const bool is_key = !options.keys.empty();
   if (is_key && !options.exact && !changes.has_saved_key()) {
     messages.say(options.prefix.value_or(""),
-                 "the backup has no such key: see --as-of for an earlier one");
+                 "the backup lacks this key, or its saved value has expired: see --as-of");
     return ExitCode::no;
   }
   if (!is_key && options.prefix && !changes.has_found_keys())

@@ -11,6 +11,7 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/json_record.h"
+#include "libkv/cli/line_source.h"
 #include "libkv/cli/output.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/file_mode.h"
@@ -18,6 +19,19 @@
 namespace kv {
 
 namespace {
+
+/// An empty partial file is only a lock. This line shows that a run has begun to use it.
+constexpr BytesView kFirstLine = "\n";
+
+/// The file may have the lines of another job, so a record's place alone does not identify it.
+Hash128 identity_of(BytesView key, BytesView value) {
+  return hash128(value, hash64(key));
+}
+
+Hash128 identity_of(BytesView line) {
+  const Result<JsonRecord> record = parse_json_record(line, false);
+  return record ? identity_of(record->key, record->value) : hash128(line);
+}
 
 tl::unexpected<Error> file_failure(const std::string& path, const char* action) {
   return fail(local_failure(posix_error(path, action, errno)));
@@ -57,57 +71,81 @@ Result<std::unique_ptr<RejectsFile>> RejectsFile::open(const std::string& path, 
   const std::string target = is_link ? std::filesystem::canonical(path, error).string() : path;
   if (target.empty()) return fail(ErrorKind::io, path + ": names no file that could be replaced");
   std::unique_ptr<RejectsFile> rejects(new RejectsFile(target));
-  KV_ASSIGN(rejects->is_new_, rejects->lock_partial());
-  KV_ASSIGN(const uint64_t left_over, rejects->file_->size());
-  if (resumes && (exists || !rejects->is_new_)) {
-    rejects->continues_file_ = rejects->is_new_;
-    const Status taken = rejects->take_earlier_lines(rejects->is_new_ ? target : rejects->partial_);
-    if (!taken) rejects->abandon();
-    KV_TRY(taken);
-  } else if (left_over > 0) {
-    std::string aside = rejects->partial_;
-    KV_TRY(create_unique(&aside));
-    KV_TRY(rename_file(rejects->partial_, aside));
-    messages.say("warning: the rejects of a run that did not end are now in " + aside +
-                 ": load or delete that file");
-    KV_ASSIGN(rejects->is_new_, rejects->lock_partial());
-  }
+  KV_TRY(rejects->begin(resumes, resumes && exists, messages));
   return rejects;
 }
 
-/// Returns true if it has created the file.
-Result<bool> RejectsFile::lock_partial() {
-  constexpr int kFlags = O_RDWR | O_NOFOLLOW | O_CLOEXEC;
-  int opened = ::open(partial_.c_str(), kFlags | O_CREAT | O_EXCL, 0600);
-  const bool is_new = opened >= 0;
-  if (!is_new && errno == EEXIST) opened = ::open(partial_.c_str(), kFlags);
+Status RejectsFile::begin(bool resumes, bool may_continue_file, const Messages& messages) {
+  KV_TRY(lock_partial());
+  KV_ASSIGN(const uint64_t left_over, file_->size());
+  is_new_ = !resumes || left_over == 0;
+  if (is_new_ && left_over > kFirstLine.size()) {
+    std::string aside = partial_;
+    KV_TRY(create_unique(&aside));
+    KV_TRY(rename_file(partial_, aside));
+    messages.say(
+        "warning: the rejects of a run that did not end are now in " + aside +
+        ": if that run's input is gone, load them before newer data; otherwise delete that file");
+    KV_TRY(lock_partial());
+  }
+  continues_file_ = is_new_ && may_continue_file;
+  if (const Status made =
+          is_new_ ? replace_partial(kFirstLine, continues_file_ ? path_ : "") : Status();
+      !made) {
+    abandon();
+    return made;
+  }
+  return index_earlier_lines();
+}
+
+Status RejectsFile::lock_partial() {
+  const int opened = ::open(partial_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
   if (opened < 0) return file_failure(partial_, "open");
   file_.emplace(Descriptor(opened), partial_);
   // Another command may have renamed the file just before it released the lock.
-  struct stat locked {
-  }, named{};
+  struct stat locked {};
+  struct stat named {};
   if ((::flock(opened, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
       ::fstat(opened, &locked) != 0 || ::stat(partial_.c_str(), &named) != 0 ||
       locked.st_ino != named.st_ino)
     return fail(ErrorKind::invalid,
                 path_ + ": another command is writing its rejects there: choose another file");
-  return is_new;
+  return {};
 }
 
-Status RejectsFile::take_earlier_lines(const std::string& path) {
+/// Atomically replaces the partial file by a private one. That has `start`, and the lines of the
+/// file `source` that are not blank, unless that name is empty.
+Status RejectsFile::replace_partial(BytesView start, const std::string& source) {
+  std::string path = partial_;
+  KV_ASSIGN(Descriptor descriptor, create_unique(&path));
+  ::flock(descriptor.get(), LOCK_EX);
+  Output output(::dup(descriptor.get()), path);
+  Status written = output.write(start);
+  if (written && !source.empty())
+    written = for_each_whole_line(source, [&output](const std::string& line) {
+      return line.find_first_not_of(' ') == line.size() - 1 ? Status() : output.write(line);
+    });
+  if (const Status finished = output.finish(); written) written = finished;
+  if (written && !source.empty() && ::fdatasync(descriptor.get()) != 0)
+    written = file_failure(path, "sync");
+  if (written) written = rename_file(path, partial_);
+  if (!written) ::unlink(path.c_str());
+  if (written) file_.emplace(std::move(descriptor), partial_);
+  return written;
+}
+
+Status RejectsFile::index_earlier_lines() {
   const auto take = [this](const std::string& text) -> Status {
-    if (is_new_) KV_TRY(file_->write_at(size_, text));
     Line line{0, std::exchange(size_, size_ + text.size()), text.size()};
-    has_blank_lines_ = has_blank_lines_ || text.starts_with(' ');
     if (!text.starts_with(kRejectStart)) return {};
     std::from_chars(text.data() + kRejectStart.size(), text.data() + text.size(), line.place);
-    earlier_tries_[line.place] = line;
-    if (const Result<JsonRecord> record = parse_json_record(text, false))
+    earlier_tries_.emplace(std::pair(line.place, identity_of(text)), line);
+    const Result<JsonRecord> record = parse_json_record(text, false);
+    if (record && !is_of_siblings(record->source.value_or("")))
       by_key_.emplace(hash128(record->key), line);
     return {};
   };
-  KV_TRY(for_each_whole_line(path, take));
-  is_unsynced_ = true;
+  KV_TRY(for_each_whole_line(partial_, take));
   return file_->truncate(size_);
 }
 
@@ -119,26 +157,27 @@ Status RejectsFile::add(uint64_t place, std::optional<BytesView> key, const std:
   if (key) by_key_.emplace(hash128(*key), Line{place, size_, line.size()});
   size_ += line.size();
   is_unsynced_ = true;
-  return blank_earlier_try(place);
+  return earlier_tries_.empty() ? Status() : blank_earlier_try(place, identity_of(line));
 }
 
-Status RejectsFile::on_stored(uint64_t place, BytesView key, bool replaced) {
-  KV_TRY(blank_earlier_try(place));
+Status RejectsFile::on_stored(uint64_t place, const KeyValue& record, bool replaced) {
+  if (!earlier_tries_.empty())
+    KV_TRY(blank_earlier_try(place, identity_of(record.key, record.value)));
   if (!replaced || by_key_.empty()) return {};
-  for (auto [each, end] = by_key_.equal_range(hash128(key)); each != end;) {
+  for (auto [each, end] = by_key_.equal_range(hash128(record.key)); each != end;) {
     const auto line = each++;
     if (line->second.place <= place) KV_TRY(blank(by_key_.extract(line).mapped()));
   }
   return {};
 }
 
-Status RejectsFile::blank_earlier_try(uint64_t place) {
-  const auto earlier = earlier_tries_.extract(place);
+Status RejectsFile::blank_earlier_try(uint64_t place, Hash128 identity) {
+  const auto earlier = earlier_tries_.extract({place, identity});
   return earlier ? blank(earlier.mapped()) : Status();
 }
 
 Status RejectsFile::blank(const Line& line) {
-  has_blank_lines_ = is_unsynced_ = true;
+  is_unsynced_ = true;
   return file_->write_at(line.offset, std::string(line.bytes - 1, ' '));
 }
 
@@ -146,27 +185,9 @@ Status RejectsFile::sync() {
   return std::exchange(is_unsynced_, false) ? file_->sync() : Status();
 }
 
-Status RejectsFile::remove_blank_lines() {
-  std::string path = partial_;
-  KV_ASSIGN(Descriptor descriptor, create_unique(&path));
-  const int number = descriptor.get();
-  ::flock(number, LOCK_EX);
-  Output output(::dup(number), path);
-  Status written = for_each_whole_line(partial_, [&output](const std::string& line) {
-    return line.starts_with(' ') ? Status() : output.write(line);
-  });
-  if (const Status finished = output.finish(); written) written = finished;
-  if (written && ::fdatasync(number) != 0) written = file_failure(path, "sync");
-  if (written) written = rename_file(path, partial_);
-  if (!written) ::unlink(path.c_str());
-  if (written) file_.emplace(std::move(descriptor), partial_);
-  return written;
-}
-
 Status RejectsFile::publish() {
-  KV_TRY(sync());
   // Readers pass over blank lines, so a full disk need not stop it here.
-  if (has_blank_lines_) static_cast<void>(remove_blank_lines());
+  if (!replace_partial("", partial_)) KV_TRY(sync());
   if (struct stat old{}; ::stat(path_.c_str(), &old) == 0) {
     if (const std::optional<RawFile> raw = file_->raw()) copy_permissions(old, raw->descriptor);
     if (old.st_size > 0 && !continues_file_) KV_TRY(rename_file(path_, path_ + kOldSuffix));

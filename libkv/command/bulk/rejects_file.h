@@ -19,6 +19,7 @@
 #include "libkv/base/hash.h"
 #include "libkv/base/posix_file.h"
 #include "libkv/cli/message.h"
+#include "libkv/cli/record.h"
 
 namespace kv {
 
@@ -35,11 +36,12 @@ class RejectsFile {
   static Result<std::unique_ptr<RejectsFile>> open(const std::string& path, bool resumes,
                                                    const Messages& messages);
 
-  /// `place` is that of the record in the input. A malformed record has no key.
+  /// `place` is that of the record in the input. Without a key, no later record makes the line
+  /// obsolete.
   Status add(uint64_t place, std::optional<BytesView> key, const std::string& line);
   /// Removes the lines that a stored record has made obsolete. If it has `replaced` the key's
   /// values, those are all earlier lines of the key.
-  Status on_stored(uint64_t place, BytesView key, bool replaced);
+  Status on_stored(uint64_t place, const KeyValue& record, bool replaced);
   Status sync();
   /// One of these is the last call. The second leaves the earlier rejects as they are.
   Status publish();
@@ -52,19 +54,20 @@ class RejectsFile {
 
   explicit RejectsFile(std::string path)
       : path_(std::move(path)), partial_(path_ + kPartialSuffix) {}
-  Result<bool> lock_partial();
-  Status take_earlier_lines(const std::string& path);
+  Status begin(bool resumes, bool may_continue_file, const Messages& messages);
+  Status lock_partial();
+  Status replace_partial(BytesView start, const std::string& source);
+  Status index_earlier_lines();
   Status blank(const Line& line);
-  Status blank_earlier_try(uint64_t place);
-  Status remove_blank_lines();
+  Status blank_earlier_try(uint64_t place, Hash128 identity);
 
   const std::string path_, partial_;
   std::optional<PosixFile> file_;
   uint64_t size_ = 0;
   std::multimap<Hash128, Line> by_key_;
-  std::map<uint64_t, Line>
-      earlier_tries_;  // By their places: the lines of the run that is resumed.
-  bool is_new_ = false, continues_file_ = false, has_blank_lines_ = false, is_unsynced_ = false;
+  // The lines of the run that is resumed, by their places and contents.
+  std::map<std::pair<uint64_t, Hash128>, Line> earlier_tries_;
+  bool is_new_ = false, continues_file_ = false, is_unsynced_ = false;
 };
 
 }  // namespace kv

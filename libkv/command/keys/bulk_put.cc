@@ -231,7 +231,9 @@ class BulkPut {
     keys_in_flight_.erase(hash64(sent.key.view()));
     if (done.answer == Answer::ok) {
       ++figures_.stored;
-      if (rejects_) note_rejects(rejects_->on_stored(sent.place, sent.key.view(), sent.replaces));
+      if (rejects_)
+        note_rejects(
+            rejects_->on_stored(sent.place, {sent.key.view(), sent.value.view()}, sent.replaces));
     } else {
       const Error error = error_of_change(done.answer, done.detail);
       const ExitCode code = exit_code_of(error.kind);
@@ -279,7 +281,9 @@ class BulkPut {
       if (sent.expiry) record.expiry = *sent.expiry;
       record.has_null_expiry = sent.has_null_expiry;
     }
-    keep(sent.place, record.key, rejects_line({sent.place, reason, record, options_.tombstones}));
+    keep(sent.place,
+         is_of_siblings(sent.source.value_or("")) ? std::nullopt : std::optional(record.key),
+         rejects_line({sent.place, reason, record, options_.tombstones}));
   }
 
   void keep(uint64_t place, std::optional<BytesView> key, const std::string& line) {

@@ -45,6 +45,10 @@ Result<std::string> read_value(const PutOptions& options, uint64_t limit) {
     return fail(ErrorKind::invalid,
                 "no value: give it as an argument, with --file, or on stdin (use - to type it on "
                 "the terminal)");
+  if (!options.value && ::lseek(0, 0, SEEK_CUR) > 0)
+    return fail(ErrorKind::invalid,
+                "no value, and stdin is partly read, as in a loop: use --value, or - to store the "
+                "rest of stdin");
   DescriptorSource source(0, "stdin");
   auto value = read_all(source, limits::value_bytes_max_ceiling);
   if (!value && value.error().kind == ErrorKind::invalid)
@@ -68,7 +72,9 @@ Status check_one(const PutOptions& options) {
   if (options.rejects || options.resume)
     return fail(ErrorKind::invalid,
                 "--rejects and --resume are for a stream: -0, --jsonl, --tsv, --csv");
-  if (!options.key) return fail(ErrorKind::invalid, "no key");
+  if (!options.key)
+    return fail(ErrorKind::invalid,
+                "no key: give one, or name the format of the records on stdin, such as --tsv");
   if (options.value && options.file)
     return fail(ErrorKind::invalid, "the value is given twice: as an argument and by --file");
   if (options.exact_value && (options.value || options.file))

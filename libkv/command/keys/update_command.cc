@@ -19,6 +19,8 @@ namespace kv {
 
 namespace {
 
+constexpr const char* kNothingStored = ": no such key, and CMD printed nothing: nothing was stored";
+
 /// Stores the same value again. In an ap keyspace, a write at the same time becomes its sibling.
 Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
                                const msg::GetDone& got) {
@@ -60,9 +62,7 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
                         : run_filter({*options.with, {}, bytes_max}, value));
   if (changed.empty() && !options.allows_empty)
     return fail(is_there ? empty_output_error()
-                         : Error{ErrorKind::not_found,
-                                 printable(options.key) +
-                                     ": no such key, and CMD printed nothing: nothing was stored"});
+                         : Error{ErrorKind::not_found, printable(options.key) + kNothingStored});
   if (!is_there && changed.empty()) return std::nullopt;
   msg::ClientPut put = session.request<msg::ClientPut>();
   put.put = session.client().next_put_id();
@@ -93,7 +93,10 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
     const bool is_absent = got.answer == Answer::not_found && got.detail.empty();
     if (got.answer != Answer::ok && !is_absent) return fail(error_of_read(got.answer, got.detail));
     KV_ASSIGN(std::optional<msg::ClientPut> put, next_put(session, options, got));
-    if (!put) return ExitCode::done;
+    if (!put) {
+      messages.say(printable(options.key) + kNothingStored);
+      return ExitCode::done;
+    }
     const SharedBytes value = put->value;
     const msg::PutDone done = session.client().put(std::move(*put));
     if (done.answer == Answer::ok)

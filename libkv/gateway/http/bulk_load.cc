@@ -82,10 +82,12 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId 
     Result<msg::ClientPut> put = put_of(*record, cluster);
     if (!put || given_up_) {
       reject(outcomes_.size() - 1, put ? given_up_.value_or(Error()) : put.error());
-      if (!given_up_) rejected_keys_.emplace(hash64(record->key), outcomes_.size() - 1);
+      if (!given_up_ && !is_of_siblings(record->source.value_or("")))
+        rejected_keys_.emplace(hash64(record->key), outcomes_.size() - 1);
       return std::nullopt;
     }
     held_ = std::move(*put);
+    holds_sibling_ = is_of_siblings(record->source.value_or(""));
   }
   // Two puts of one key must not overtake each other.
   const uint64_t key_hash = hash64(held_->key.view());
@@ -93,7 +95,7 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId 
   NumberedPut next{next_number_++, std::move(*held_)};
   held_.reset();
   sent_[next.number] = {outcomes_.size() - 1, key_hash,
-                        next.put.mode == PutMode::over_what_is_there,
+                        next.put.mode == PutMode::over_what_is_there, holds_sibling_,
                         limit_.start(demand_of(next.put).cost, now)};
   return next;
 }
@@ -110,7 +112,9 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
     for (auto [each, end] = rejected_keys_.equal_range(sent.key_hash);
          sent.replaces && each != end;) {
       const auto rejected = each++;
-      if (rejected->second < sent.record) outcomes_[rejected_keys_.extract(rejected).mapped()] = 0;
+      if (rejected->second > sent.record) continue;
+      outcomes_[rejected_keys_.extract(rejected).mapped()] = 0;
+      --rejected_;
     }
     return;
   }
@@ -118,7 +122,7 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
   const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
                                  : error_of_change(done.answer, done.detail);
   reject(sent.record, error);
-  rejected_keys_.emplace(sent.key_hash, sent.record);
+  if (!sent.is_sibling) rejected_keys_.emplace(sent.key_hash, sent.record);
   if (is_missing || error.kind == ErrorKind::denied) {
     fatal_ = error;
     give_up(error);

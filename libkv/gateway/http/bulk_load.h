@@ -67,7 +67,8 @@ class BulkLoad {
   struct Sent {
     size_t record;
     uint64_t key_hash;
-    bool replaces;  ///< All values of its key.
+    bool replaces;    ///< All values of its key.
+    bool is_sibling;  ///< Its line is one of several.
     LoadLimit::Load load;
   };
 
@@ -83,6 +84,7 @@ class BulkLoad {
   LoadLimit limit_{LoadLimit::kNarrow};
   uint64_t next_number_ = 0;
   std::optional<msg::ClientPut> held_;  // It waits for an earlier put of its key.
+  bool holds_sibling_ = false;
   std::map<uint64_t, Sent> sent_;
   std::unordered_set<uint64_t> keys_in_flight_;
   Instant last_progress_;
