@@ -1,6 +1,5 @@
 #include "libkv/cli/line_source.h"
 
-#include "libkv/base/hash.h"
 #include "libkv/base/hex.h"
 #include "libkv/cli/units.h"
 
@@ -10,10 +9,8 @@ namespace {
 constexpr size_t kSourceDigits = 16;
 }  // namespace
 
-std::string source_of(const KeyspaceName& origin, BytesView key, size_t siblings) {
-  const uint64_t hash =
-      hash64(key, hash64(origin.keyspace, origin.cluster.high ^ origin.cluster.low));
-  const std::string name = origin.keyspace + ':' + hex_text(hash, kSourceDigits);
+std::string source_text(const std::string& keyspace, uint64_t hash, size_t siblings) {
+  const std::string name = keyspace + ':' + hex_text(hash, kSourceDigits);
   return siblings > 1 ? name + ':' + std::to_string(siblings) : name;
 }
 

@@ -8,32 +8,23 @@
 // Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "libkv/base/bytes.h"
-#include "libkv/model/ids.h"
 
 namespace kv {
 
-struct KeyspaceName {
-  ClusterId cluster;
-  std::string keyspace;
-};
-
-std::string source_of(const KeyspaceName& origin, BytesView key, size_t siblings);
+std::string source_text(const std::string& keyspace, uint64_t hash, size_t siblings);
 
 struct LineSource {
-  BytesView name;       ///< As source_of() returns it for one value.
+  BytesView name;       ///< As source_text() returns it for one value.
   size_t siblings = 1;  ///< 0 in a rejects file.
 };
 /// Returns nothing for a field that has another meaning in somebody's own records.
 std::optional<LineSource> parse_source(BytesView text);
 
-/// Returns true if the line is one of several siblings. Retrying it replaces no later value.
-inline bool is_of_siblings(BytesView text) {
-  return parse_source(text).value_or(LineSource()).siblings != 1;
-}
 std::string source_for_retry(BytesView text);
 
 }  // namespace kv

@@ -9,8 +9,8 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/client_options.h"
-#include "libkv/cli/line_source.h"
 #include "libkv/client/client.h"
+#include "libkv/frontend/keyspace_name.h"
 
 namespace kv {
 

@@ -108,10 +108,14 @@ has_lines() {
   # A record whose expiry has passed is rejected, and --no-expiry stores it in the retry.
   awk 'BEGIN { srand(1); for (n = 1; n <= 3000; ++n)
     printf "{\"key\":\"k%d\",\"value\":\"%d\"%s}\n", rand() * 300, n, rand() < 0.5 ? "" : ",\"expiry\":\"2001-01-01T00:00Z\"" }' >lines
-  assert_exit 2 kv-put --jsonl --rejects bad <lines
+  head -n 1500 lines | assert_exit 2 kv-put --jsonl --rejects bad --resume position --keep-position
+  assert_exit 2 kv-put --jsonl --rejects bad --resume position <lines
   assert_equal "$(grep -vc '^{' bad)" 0
   assert_exit 0 kv-put --jsonl --no-expiry <bad
   kv-scan --tsv | cmp - <(jq -rs 'from_entries | to_entries | sort_by(.key)[] | [.key, .value] | @tsv' lines)
+  { echo '{"key":"k1","value":"old","expiry":"2001-01-01T00:00Z"}' && kv-get --jsonl k1; } >lines
+  assert_exit 2 kv-put --jsonl --rejects bad <lines
+  assert_equal "$(<bad)" ''
 }
 
 @test "a job that an outage has stopped keeps its position, and resuming it clears its rejects" {
@@ -129,12 +133,25 @@ has_lines() {
   setup_keyspace
   printf 'no tab\na\t1\n' >lines
   assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
-  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad <<<$'x\t1\ny\t2'
+  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad <<<$'a\tnewer\ny\t2'
+  truncate -s -1 bad
   kv-keyspace create "$missing"
   # A run that was killed as it began leaves this file.
   : >bad.partial
   assert_exit 0 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
-  assert_equal "$(jq -r .key bad | xargs)" 'x y'
+  assert_equal "$(jq -r .key bad | xargs)" 'a y'
+}
+
+@test "a job that stops, is resumed and killed, and then ends keeps the rejects from before it" {
+  setup_keyspace
+  echo earlier >bad
+  printf 'no tab\na\t1\n' >lines
+  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
+  start_load --tsv --keyspace "$missing" --rejects bad --resume position
+  await 30 has_lines 2 bad.partial
+  kill_load KILL
+  assert_exit 2 kv-put --tsv --keyspace "$missing" --rejects bad --resume position <lines
+  assert_equal "$(<bad.old) $(wc -l <bad)" 'earlier 2'
 }
 
 @test "a job that has reached its end does not block the next one" {

@@ -11,7 +11,6 @@
 
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/json_record.h"
-#include "libkv/cli/line_source.h"
 #include "libkv/cli/output.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/file_mode.h"
@@ -20,8 +19,9 @@ namespace kv {
 
 namespace {
 
-/// An empty partial file is only a lock. This line shows that a run has begun to use it.
-constexpr BytesView kFirstLine = "\n";
+/// An empty partial file is only a lock. A run begins it with one of these blank lines, of which
+/// the second says that the lines of FILE follow.
+constexpr BytesView kFirstLine = "\n", kFirstLineOfCopy = " \n";
 
 /// The file may have the lines of another job, so a record's place alone does not identify it.
 Hash128 identity_of(BytesView key, BytesView value) {
@@ -48,12 +48,13 @@ Result<Descriptor> create_unique(std::string* path) {
   return file;
 }
 
-/// The lines keep their ends. A last line without one was cut short, and is left out.
+/// Each line has its end, but for a last one that lacks it.
 template <typename Visit>
-Status for_each_whole_line(const std::string& path, const Visit& visit) {
+Status for_each_line(const std::string& path, const Visit& visit) {
   std::ifstream lines(path, std::ios::binary);
   if (!lines) return file_failure(path, "open");
-  for (std::string line; std::getline(lines, line) && !lines.eof();) KV_TRY(visit(line += '\n'));
+  for (std::string line; std::getline(lines, line);)
+    KV_TRY(visit(lines.eof() ? line : line + '\n'));
   return lines.bad() ? file_failure(path, "read") : Status();
 }
 
@@ -88,12 +89,11 @@ Status RejectsFile::begin(bool resumes, bool may_continue_file, const Messages& 
         ": if that run's input is gone, load them before newer data; otherwise delete that file");
     KV_TRY(lock_partial());
   }
-  continues_file_ = is_new_ && may_continue_file;
-  if (const Status made =
-          is_new_ ? replace_partial(kFirstLine, continues_file_ ? path_ : "") : Status();
-      !made) {
-    abandon();
-    return made;
+  if (is_new_) {
+    const Status made = may_continue_file ? replace_partial(kFirstLineOfCopy, path_)
+                                          : replace_partial(kFirstLine, "");
+    if (!made) abandon();
+    KV_TRY(made);
   }
   return index_earlier_lines();
 }
@@ -116,14 +116,15 @@ Status RejectsFile::lock_partial() {
 /// Atomically replaces the partial file by a private one. That has `start`, and the lines of the
 /// file `source` that are not blank, unless that name is empty.
 Status RejectsFile::replace_partial(BytesView start, const std::string& source) {
-  std::string path = partial_;
+  std::string path = path_ + ".new";
   KV_ASSIGN(Descriptor descriptor, create_unique(&path));
   ::flock(descriptor.get(), LOCK_EX);
   Output output(::dup(descriptor.get()), path);
   Status written = output.write(start);
   if (written && !source.empty())
-    written = for_each_whole_line(source, [&output](const std::string& line) {
-      return line.find_first_not_of(' ') == line.size() - 1 ? Status() : output.write(line);
+    written = for_each_line(source, [&output](const std::string& line) {
+      if (line.find_first_not_of(" \n") == std::string::npos) return Status();
+      return output.write(line.ends_with('\n') ? line : line + '\n');
     });
   if (const Status finished = output.finish(); written) written = finished;
   if (written && !source.empty() && ::fdatasync(descriptor.get()) != 0)
@@ -136,38 +137,41 @@ Status RejectsFile::replace_partial(BytesView start, const std::string& source) 
 
 Status RejectsFile::index_earlier_lines() {
   const auto take = [this](const std::string& text) -> Status {
-    Line line{0, std::exchange(size_, size_ + text.size()), text.size()};
+    if (!text.ends_with('\n')) return {};  // A kill has cut it short.
+    if (size_ == 0) continues_file_ = text == kFirstLineOfCopy;
+    const Line line{std::exchange(size_, size_ + text.size()), text.size()};
     if (!text.starts_with(kRejectStart)) return {};
-    std::from_chars(text.data() + kRejectStart.size(), text.data() + text.size(), line.place);
-    earlier_tries_.emplace(std::pair(line.place, identity_of(text)), line);
-    const Result<JsonRecord> record = parse_json_record(text, false);
-    if (record && !is_of_siblings(record->source.value_or("")))
-      by_key_.emplace(hash128(record->key), line);
+    uint64_t place = 0;
+    std::from_chars(text.data() + kRejectStart.size(), text.data() + text.size(), place);
+    earlier_tries_.emplace(std::pair(place, identity_of(text)), line);
     return {};
   };
-  KV_TRY(for_each_whole_line(partial_, take));
+  KV_TRY(for_each_line(partial_, take));
   return file_->truncate(size_);
 }
 
-Status RejectsFile::add(uint64_t place, std::optional<BytesView> key, const std::string& line) {
+Status RejectsFile::add(uint64_t place, const KeyValue* record, const std::string& line) {
   if (Status written = file_->write_at(size_, line); !written) {
     static_cast<void>(file_->truncate(size_));
     return written;
   }
-  if (key) by_key_.emplace(hash128(*key), Line{place, size_, line.size()});
+  if (record != nullptr) by_key_.add({*record, place}, {size_, line.size()});
   size_ += line.size();
   is_unsynced_ = true;
   return earlier_tries_.empty() ? Status() : blank_earlier_try(place, identity_of(line));
 }
 
-Status RejectsFile::on_stored(uint64_t place, const KeyValue& record, bool replaced) {
+void RejectsFile::on_skipped(uint64_t place, const KeyValue& record) {
+  if (earlier_tries_.empty()) return;
+  if (const auto earlier = earlier_tries_.extract({place, identity_of(record.key, record.value)}))
+    by_key_.add({record, place}, earlier.mapped());
+}
+
+Status RejectsFile::on_stored(uint64_t place, const KeyValue& record, PutMode mode) {
   if (!earlier_tries_.empty())
     KV_TRY(blank_earlier_try(place, identity_of(record.key, record.value)));
-  if (!replaced || by_key_.empty()) return {};
-  for (auto [each, end] = by_key_.equal_range(hash128(record.key)); each != end;) {
-    const auto line = each++;
-    if (line->second.place <= place) KV_TRY(blank(by_key_.extract(line).mapped()));
-  }
+  if (by_key_.empty()) return {};
+  for (const Line& line : by_key_.take_obsolete({record, place}, mode)) KV_TRY(blank(line));
   return {};
 }
 

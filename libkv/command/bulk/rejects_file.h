@@ -19,7 +19,7 @@
 #include "libkv/base/hash.h"
 #include "libkv/base/posix_file.h"
 #include "libkv/cli/message.h"
-#include "libkv/cli/record.h"
+#include "libkv/command/bulk/rejected_keys.h"
 
 namespace kv {
 
@@ -36,12 +36,12 @@ class RejectsFile {
   static Result<std::unique_ptr<RejectsFile>> open(const std::string& path, bool resumes,
                                                    const Messages& messages);
 
-  /// `place` is that of the record in the input. Without a key, no later record makes the line
-  /// obsolete.
-  Status add(uint64_t place, std::optional<BytesView> key, const std::string& line);
-  /// Removes the lines that a stored record has made obsolete. If it has `replaced` the key's
-  /// values, those are all earlier lines of the key.
-  Status on_stored(uint64_t place, const KeyValue& record, bool replaced);
+  /// `place` is that of the record in the input. `record` is null if it is malformed.
+  Status add(uint64_t place, const KeyValue* record, const std::string& line);
+  /// Notes a record that the run which is resumed has stored or rejected.
+  void on_skipped(uint64_t place, const KeyValue& record);
+  /// Removes the lines that a stored record has made obsolete.
+  Status on_stored(uint64_t place, const KeyValue& record, PutMode mode);
   Status sync();
   /// One of these is the last call. The second leaves the earlier rejects as they are.
   Status publish();
@@ -49,7 +49,7 @@ class RejectsFile {
 
  private:
   struct Line {
-    uint64_t place = 0, offset = 0, bytes = 0;
+    uint64_t offset = 0, bytes = 0;
   };
 
   explicit RejectsFile(std::string path)
@@ -64,8 +64,9 @@ class RejectsFile {
   const std::string path_, partial_;
   std::optional<PosixFile> file_;
   uint64_t size_ = 0;
-  std::multimap<Hash128, Line> by_key_;
-  // The lines of the run that is resumed, by their places and contents.
+  RejectedKeys<Line> by_key_;
+  // The lines that a resumed run has found, by their places and contents. A line may be another
+  // job's, until its record comes.
   std::map<std::pair<uint64_t, Hash128>, Line> earlier_tries_;
   bool is_new_ = false, continues_file_ = false, is_unsynced_ = false;
 };

@@ -33,7 +33,7 @@ struct Sent {
   SharedBytes value;
   std::optional<std::string> context, source, ttl, expiry;
   bool has_null_expiry;
-  bool replaces = false;  ///< Its put replaces all values of the key.
+  PutMode mode = PutMode::over_what_is_there;  ///< Of its put.
 };
 
 /// Copies a field that the reader will overwrite.
@@ -128,6 +128,7 @@ class BulkPut {
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
         if (pair != nullptr) fields_.skip(*pair);
+        if (pair != nullptr && rejects_) rejects_->on_skipped(reader_.place(), *pair);
         continue;
       }
       if (const BadRecord* bad = std::get_if<BadRecord>(&*read)) {
@@ -148,7 +149,7 @@ class BulkPut {
     // In its place among the others, so that --resume counts it once they are settled.
     window_.finish();
     reject(reader_.place_text(bad.place), bad.reason, ExitCode::usage);
-    keep(bad.place, std::nullopt, rejects_line(bad));
+    keep(bad.place, nullptr, rejects_line(bad));
     settled();
   }
 
@@ -215,7 +216,7 @@ class BulkPut {
       refuse(sent, put.error().what, exit_code_of(put.error().kind));
       return settled();
     }
-    sent.replaces = put->mode == PutMode::over_what_is_there;
+    sent.mode = put->mode;
     const size_t bytes = put->key.size() + put->value.size() + 200;
     // Two puts of one key must not overtake each other: the later record wins.
     if (options_.mode != PutMode::sibling && !options_.tombstones) {
@@ -233,7 +234,7 @@ class BulkPut {
       ++figures_.stored;
       if (rejects_)
         note_rejects(
-            rejects_->on_stored(sent.place, {sent.key.view(), sent.value.view()}, sent.replaces));
+            rejects_->on_stored(sent.place, {sent.key.view(), sent.value.view()}, sent.mode));
     } else {
       const Error error = error_of_change(done.answer, done.detail);
       const ExitCode code = exit_code_of(error.kind);
@@ -281,13 +282,11 @@ class BulkPut {
       if (sent.expiry) record.expiry = *sent.expiry;
       record.has_null_expiry = sent.has_null_expiry;
     }
-    keep(sent.place,
-         is_of_siblings(sent.source.value_or("")) ? std::nullopt : std::optional(record.key),
-         rejects_line({sent.place, reason, record, options_.tombstones}));
+    keep(sent.place, &record, rejects_line({sent.place, reason, record, options_.tombstones}));
   }
 
-  void keep(uint64_t place, std::optional<BytesView> key, const std::string& line) {
-    if (rejects_) note_rejects(rejects_->add(place, key, line));
+  void keep(uint64_t place, const KeyValue* record, const std::string& line) {
+    if (rejects_) note_rejects(rejects_->add(place, record, line));
   }
 
   /// If the rejects file lacks what a record has brought, --resume must retry that record.

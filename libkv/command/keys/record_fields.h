@@ -6,8 +6,8 @@
 #include <map>
 
 #include "libkv/base/hash.h"
-#include "libkv/cli/line_source.h"
 #include "libkv/cli/record.h"
+#include "libkv/frontend/keyspace_name.h"
 #include "libkv/protocol/messages/client_messages.h"
 
 namespace kv {

@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
-#include "libkv/cli/line_source.h"
 #include "libkv/cli/record.h"
 #include "libkv/cli/record_writer.h"
 #include "libkv/cli/units.h"
+#include "libkv/frontend/keyspace_name.h"
 #include "libkv/model/record.h"
 
 namespace kv {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "libkv/cli/byte_source.h"
-#include "libkv/cli/line_source.h"
+#include "libkv/frontend/keyspace_name.h"
 #include "libkv/frontend/put_ttl.h"
 #include "libkv/protocol/messages/transaction_request.h"
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/value_expiry.h"
 #include "libkv/model/ttl.h"
 
 namespace kv {
@@ -80,7 +81,7 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
   put.value = change.value;
   put.ttl = change.ttl;
   put.expires_at = change.expires_at;
-  put.never_expires = request.overrides_ttl;
+  put.never_expires = !will_expire(change);  // The keyspace's time to live was applied already.
   if (request.overrides_ttl) put.expires_at = kNeverExpires;
   put.condition = change.condition;
   put.version = change.version;

@@ -78,25 +78,23 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId 
       ++rejected_;
       return std::nullopt;
     }
+    last_read_ = {*record, outcomes_.size()};
     outcomes_.push_back(0);
     Result<msg::ClientPut> put = put_of(*record, cluster);
     if (!put || given_up_) {
       reject(outcomes_.size() - 1, put ? given_up_.value_or(Error()) : put.error());
-      if (!given_up_ && !is_of_siblings(record->source.value_or("")))
-        rejected_keys_.emplace(hash64(record->key), outcomes_.size() - 1);
+      if (!given_up_) rejected_keys_.add(last_read_, last_read_.place);
       return std::nullopt;
     }
     held_ = std::move(*put);
-    holds_sibling_ = is_of_siblings(record->source.value_or(""));
   }
   // Two puts of one key must not overtake each other.
   const uint64_t key_hash = hash64(held_->key.view());
   if (!keys_in_flight_.insert(key_hash).second) return std::nullopt;
   NumberedPut next{next_number_++, std::move(*held_)};
   held_.reset();
-  sent_[next.number] = {outcomes_.size() - 1, key_hash,
-                        next.put.mode == PutMode::over_what_is_there, holds_sibling_,
-                        limit_.start(demand_of(next.put).cost, now)};
+  sent_.emplace(next.number, Sent{last_read_, key_hash, next.put.mode,
+                                  limit_.start(demand_of(next.put).cost, now)});
   return next;
 }
 
@@ -109,11 +107,8 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
   if (!has_failed) last_progress_ = now;
   if (done.answer == Answer::ok) {
     ++stored_;
-    for (auto [each, end] = rejected_keys_.equal_range(sent.key_hash);
-         sent.replaces && each != end;) {
-      const auto rejected = each++;
-      if (rejected->second > sent.record) continue;
-      outcomes_[rejected_keys_.extract(rejected).mapped()] = 0;
+    for (const size_t record : rejected_keys_.take_obsolete(sent.record, sent.mode)) {
+      outcomes_[record] = 0;
       --rejected_;
     }
     return;
@@ -121,8 +116,8 @@ void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) 
   const bool is_missing = lacks_keyspace(done.answer, done.detail);
   const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
                                  : error_of_change(done.answer, done.detail);
-  reject(sent.record, error);
-  if (!sent.is_sibling) rejected_keys_.emplace(sent.key_hash, sent.record);
+  reject(sent.record.place, error);
+  rejected_keys_.add(sent.record, sent.record.place);
   if (is_missing || error.kind == ErrorKind::denied) {
     fatal_ = error;
     give_up(error);
@@ -157,7 +152,8 @@ HttpResponse BulkLoad::response() const {
       rejected_ == 0 ? 204u : 422u,
       {{"Kv-Stored", std::to_string(stored_)}, {"Kv-Rejected", std::to_string(rejected_)}}};
   // 503 promises that nothing was stored.
-  if (has_unknown_ || has_unavailable_) response.status = has_unknown_ || stored_ > 0 ? 504 : 503;
+  if (has_unknown_ || (has_unavailable_ && rejected_ > 0))
+    response.status = has_unknown_ || stored_ > 0 ? 504 : 503;
   if (response.status == 503) response.headers.emplace_back("Retry-After", "1");
   if (rejected_ > 0) response.headers.emplace_back("Content-Type", kJsonLinesType);
   return response;

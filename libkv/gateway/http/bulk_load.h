@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "libkv/cli/record_reader.h"
+#include "libkv/command/bulk/rejected_keys.h"
 #include "libkv/command/keys/record_fields.h"
 #include "libkv/gateway/http/route.h"
 #include "libkv/protocol/messages/client_messages.h"
@@ -65,10 +66,9 @@ class BulkLoad {
     size_t offset = 0;
   };
   struct Sent {
-    size_t record;
+    RecordOutline record;  ///< Its place is an index of `outcomes_`.
     uint64_t key_hash;
-    bool replaces;    ///< All values of its key.
-    bool is_sibling;  ///< Its line is one of several.
+    PutMode mode;
     LoadLimit::Load load;
   };
 
@@ -84,7 +84,7 @@ class BulkLoad {
   LoadLimit limit_{LoadLimit::kNarrow};
   uint64_t next_number_ = 0;
   std::optional<msg::ClientPut> held_;  // It waits for an earlier put of its key.
-  bool holds_sibling_ = false;
+  RecordOutline last_read_{{}, 0};
   std::map<uint64_t, Sent> sent_;
   std::unordered_set<uint64_t> keys_in_flight_;
   Instant last_progress_;
@@ -92,8 +92,7 @@ class BulkLoad {
   std::optional<Error> fatal_;     // An error that concerns the whole request.
   std::vector<uint8_t> outcomes_;  // For each well-formed record, an index of `reasons_`.
   std::vector<std::string> reasons_{""};
-  /// The rejected records by the hashes of their keys. A retry of one must not undo a later one.
-  std::multimap<uint64_t, size_t> rejected_keys_;
+  RejectedKeys<size_t> rejected_keys_;
   size_t reported_ = 0;  // The second pass has read so many of these records.
   uint64_t stored_ = 0, rejected_ = 0;
   bool is_read_ = false, has_unknown_ = false, has_unavailable_ = false;
