@@ -46,16 +46,18 @@ void LoadSpread::set_members(const std::vector<msg::RouteMember>& members) {
 }
 
 void LoadSpread::set_targets(std::vector<Target> targets) {
-  // A member that comes back must not get all reads until it has caught up with the others.
   size_t fewest = targets_.empty() ? 0 : SIZE_MAX;
   for (const Target& target : targets_) fewest = std::min(fewest, steps_of(target.member));
-  for (const Target& target : targets) {
-    Member& member = members_[target.member];
-    member.requests = std::max(member.requests, static_cast<uint32_t>(fewest * member.step));
-  }
+  for (const Target& target : targets) forget_lag(target.member, fewest);
   for (const Target& target : targets_) members_[target.member].target.reset();
   targets_ = std::move(targets);
   for (size_t i = 0; i < targets_.size(); ++i) members_[targets_[i].member].target = i;
+}
+
+/// A member that was unreachable or avoided must not get all reads until it has caught up.
+void LoadSpread::forget_lag(size_t member, size_t steps) {
+  Member& lagging = members_[member];
+  lagging.requests = std::max(lagging.requests, static_cast<uint32_t>(steps * lagging.step));
 }
 
 void LoadSpread::note_load(size_t requests, size_t bytes_each, Instant now) {
@@ -106,6 +108,9 @@ std::optional<size_t> LoadSpread::choose(const Route& route, Instant now) {
     target = best_other(route, order, now);
   if (target == nullptr) return std::nullopt;
   const Member& member = members_[target->member];
+  if (order == Order::turns)
+    for (const size_t other : route.replicas)
+      if (avoids(other, route, order, now)) forget_lag(other, steps_of(target->member));
   // If a step were longer than all that is in flight, only one coordinator would work at a time.
   const uint32_t weight = now < shared_->many_until ? 1 : kStepRequests / kShortStepRequests;
   if (order != Order::ranks) count(target->member, route.is_page ? kStepRequests : weight);

@@ -105,6 +105,7 @@ class LoadSpread {
   };
   enum class Order { slots, ranks, turns };
 
+  void forget_lag(size_t member, size_t steps);
   void note_load(size_t requests, size_t bytes_each, Instant now);
   Order order_for(const Route& route, Instant now) const;
   const Target* last_writer(const Route& route, Instant now) const;

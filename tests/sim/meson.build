@@ -105,6 +105,8 @@ runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 
 foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
+# A coordinator whose rate limit ends would get the reads of all clients.
+runs += [['lifted-limit', 126, 1, 1, 1, ['--world', 'overload']]]
 # A delete and a put cover each other, and their record is purged at once.
 runs += [['mutual-cover', 35, 1, 1, 8, ['--world', 'dark']]]
 # The replies to a backup's polls are always full.
