@@ -88,7 +88,7 @@ foreach row : [
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
     ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 120, 1], ['absences', 1, 4, 40, 30],
     ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],
-    ['redis', 1, 12, 200, 5], ['redis_races', 1, 24, 400, 2], ['redis_caches', 1, 8, 200, 5],
+    ['redis', 1, 12, 200, 5], ['redis_races', 1, 72, 400, 2], ['redis_caches', 1, 8, 200, 5],
     ['redis_limits', 1, 6, 100, 3], ['lww', 1, 4, 100, 15], ['chores', 1, 6, 100, 10], ['log_damage', 1, 5, 60, 12],
     ['limited_transactions', 1, 6, 100, 10], ['blocked_commands', 1, 2, 40, 15], ['commands', 1, 5, 100, 12],
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
