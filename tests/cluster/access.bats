@@ -123,16 +123,16 @@ put_is_refused() {
   assert_exit 7 as web kv-get --endpoint "$third" key
 }
 
-# The change must succeed within the --timeout that the command then waits out.
 # bats test_tags=faults
-@test "add names a coordinator that still lags when the time is over" {
+@test "a new client is accepted at once by a coordinator whose kv-gossip is paused" {
   start_cluster 3 --encrypted --partitions 8
   local third
   third=$(cut -d , -f 3 <<<"$KV_ENDPOINT")
   kv-cluster pause 3 kv-gossip
   assert_exit 0 kv-access add late --role read --timeout 10s
-  assert_message "the coordinator at $third does not enforce the change yet"
-  grep -q ^secret_key out
+  assert_equal "$(<err)" ''
+  (umask 077 && cp out late.toml && chmod 600 late.toml)
+  assert_exit 1 kv-get --config late.toml --endpoint "$third" missing
 }
 
 @test "kv-bench works with a key, as every command does" {

@@ -315,7 +315,8 @@ lose_one_of_two_holders() {
   # The volume lacks whatever was written while the member ran without it.
   assert_exit 3 kv-dump --timeout 1s --keyspace one
   await 60 has_trouble 'no whole copy is left of .* keyspace one'
-  assert_holds one 40 value
+  assert_exit 3 kv-scan --tsv --keyspace one
+  { pairs 40 value && printf '\\N\t\\N\n'; } | diff - out
 
   kv-member accept-loss --yes
   assert_holds one 40 value --strict
