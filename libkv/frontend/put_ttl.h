@@ -20,7 +20,7 @@ Status check_ttl(const std::string& name, const std::optional<Duration>& ttl);
 /// short time does not become none.
 Duration carried_ttl(const std::optional<Duration>& ttl);
 
-/// What --ttl and --no-expiry ask for.
+/// Holds the values of --ttl and --no-expiry.
 struct ExpiryOptions {
   std::optional<Duration> ttl = {};
   bool never = false;

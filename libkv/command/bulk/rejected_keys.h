@@ -11,7 +11,7 @@
 
 namespace kv {
 
-/// What RejectedKeys must know of a record. `place` is its position in the stream.
+/// RejectedKeys needs only these facts about a record. `place` is its position in the stream.
 struct RecordOutline {
   RecordOutline(const KeyValue& record, uint64_t at)
       : key(hash128(record.key)),

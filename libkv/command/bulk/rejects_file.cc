@@ -190,7 +190,7 @@ Status RejectsFile::sync() {
 }
 
 Status RejectsFile::publish() {
-  // Readers pass over blank lines, so a full disk need not stop it here.
+  // Readers skip blank lines, so a full disk need not stop it here.
   if (!replace_partial("", partial_)) KV_TRY(sync());
   if (struct stat old{}; ::stat(path_.c_str(), &old) == 0) {
     if (const std::optional<RawFile> raw = file_->raw()) copy_permissions(old, raw->descriptor);
