@@ -33,7 +33,8 @@ bool LinkMeter::moves_long_frame(const TcpSample& sample, Instant now) const {
   const Duration delay =
       sample.acknowledged < mark_ ? now - marked_at_ - 2 * sample.round_trip_min : Duration::zero();
   if (has_frame_) return sends && delay >= kLongQueue;
-  if (received >= kMovedBytesMin) return true;
+  // One sample proves nothing: the bytes may be whole answers that this process has yet to read.
+  if (received >= kMovedBytesMin && (was_receiving_ || state_.busy_until > now)) return true;
   if (sends) return (sample.unsent > 0 && last_->unsent > 0) || delay >= kInterval;
   // TCP is recovering from a loss: segments arrive, but the one before them is missing.
   return received == 0 && acknowledged == 0 && sample.segments > last_->segments;
@@ -80,6 +81,8 @@ void LinkMeter::add(const TcpSample& sample, Instant now) {
     if (sample.unsent > 0 && !has_frame_ && peer_reads_)
       state_.busy_until = std::max(state_.busy_until, now + 2 * sample.round_trip + 2 * kInterval);
   }
+  was_receiving_ = !has_frame_ && last_ &&
+                   (was_receiving_ || sample.received >= last_->received + kMovedBytesMin);
   state_.round_trip = sample.round_trip;
   state_.timeouts = sample.timeouts;
   last_ = sample;

@@ -49,8 +49,9 @@ class LinkMeter {
   LinkState state_;
   std::optional<TcpSample> last_;
   Instant sampled_at_{};
-  bool has_frame_ = false;  ///< Since the last sample.
-  TcpSample window_from_;   ///< The window is compared with that of this sample.
+  bool has_frame_ = false;      ///< Since the last sample.
+  bool was_receiving_ = false;  ///< Bytes had arrived at the last sample, and no frame after them.
+  TcpSample window_from_;       ///< The window is compared with that of this sample.
   bool peer_reads_ = true;
   /// The bytes up to `mark_` had been written at `marked_at_`.
   uint64_t mark_ = 0;

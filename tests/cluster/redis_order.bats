@@ -59,7 +59,7 @@ run_scenario() {
   start_cluster 5 --partitions 16 --encrypted
   database=redis
   kv-keyspace create redis --kind cp
-  client_settings=$(kv-access add shop --role write) start_redis redis 3s
+  client_settings=$(kv-access add shop --role write) start_redis redis 6s
   local number expected=()
   for number in {1..40}; do
     kv-explain --keyspace redis --json "n$number" | jq -e '.slots | contains([4, 5])' >/dev/null || expected+=("n$number")

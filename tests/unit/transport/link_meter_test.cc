@@ -26,6 +26,7 @@ class LinkMeterTest : public ::testing::Test {
 };
 
 TEST_F(LinkMeterTest, AFrameThatComesSlowlyKeepsItBusyUntilTheBytesStop) {
+  pass(25'000, 0);
   for (int i = 0; i < 600; ++i) {
     pass(25'000, 0);
     ASSERT_TRUE(is_busy());
@@ -44,6 +45,15 @@ TEST_F(LinkMeterTest, ManyQuickFramesDoNotMakeItBusy) {
     meter_.on_frame();
     pass(10'000'000, 10'000'000);
     ASSERT_FALSE(is_busy());
+  }
+}
+
+TEST_F(LinkMeterTest, AnswersThatArriveJustBeforeASampleDoNotMakeItBusy) {
+  for (int i = 0; i < 50; ++i) {
+    pass(5000, 1000);
+    ASSERT_FALSE(is_busy());
+    meter_.on_frame();
+    pass(0, 0);
   }
 }
 

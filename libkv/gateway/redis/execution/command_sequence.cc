@@ -220,7 +220,7 @@ void CommandSequence::start(Run run) {
   operation.has_waited_for_memory = 2 * for_memory > timeout;
   // A run leaves time for probing its keys, and for redoing it.
   const Duration waited = std::max({for_memory + (shared_.link.now() - *first.first_since),
-                                    operation.is_run ? timeout * 2 / 3 : Duration(),
+                                    operation.is_run ? timeout * 3 / 4 : Duration(),
                                     std::min(time_in_vain(first), timeout - time_min(timeout))});
   const size_t writes = operation.may_write() ? 1 : 0;
   shared_.writes_in_flight += writes;
