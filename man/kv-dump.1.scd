@@ -44,7 +44,7 @@ upgrade, *kv-dump* warns if it cannot check completeness.
 
 *--from* _DIR_
 	Verify and read a backup (*kv-backup*(1)), without a cluster. The dump is a full one, and includes values that have expired
-	since. An incomplete keyspace causes a warning, and a marked dump. This excludes *--r* and *--sloppy*.
+	since. An incomplete keyspace gives a marked dump, and exit status 1. This excludes *--r* and *--sloppy*.
 
 ; include as-of
 
@@ -76,6 +76,9 @@ upgrade, *kv-dump* warns if it cannot check completeness.
 
 *0*
 	The dump is complete, unless there was a warning.
+
+*1*
+	With *--from*: the backup is marked as incomplete. All that it has was written.
 
 *2*
 	The usage or a setting is invalid, the keyspace is missing, R exceeds N, or no backup can be chosen.

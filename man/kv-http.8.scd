@@ -174,8 +174,8 @@ If a scan fails after status 200 was sent, kv-http writes a last line, and close
 An HTTP/1.1 client reports an incomplete body, and curl exits 18. Continue from the last key that arrived, with *?from=*, or with
 *?to=* in a reverse scan.
 
-The header _Kv-Warning_ says that the scan reads replicas that may lack keys. If only a later page needs them, the scan fails
-there instead, and a retry gets the header. *?strict* rules such replicas out.
+A scan that reads replicas that may lack keys sends all that it finds, and then fails in this way. If its first page needs them,
+it also has the header _Kv-Warning_. *?strict* rules such replicas out.
 
 # WATCHES
 

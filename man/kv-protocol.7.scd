@@ -268,7 +268,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
                 watch watch_news, partitions u32, span span, intents intent_news,
-                coverage u8}
+                coverage u8, has_ttl bool}
 
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
@@ -377,7 +377,8 @@ the keyspace was emptied or recreated, and the scan is incomplete.
 
 A page is read from R replicas, or with _everywhere_ from all that are up. As a last resort, a sloppy scan or one with _salvage_
 reads replicas whose start is unconfirmed and, unless _strict_ is set, partitions whose replicas have all lost data. _doubtful_
-counts such partitions, and is also positive if a salvage could not settle an intent.
+counts such partitions, and is also positive if a salvage could not settle an intent. _has\_ttl_ says that the keyspace has a
+time to live.
 
 _coverage_ asks for every write that was acknowledged with the keyspace's W, as *kv-dump*(1) does. The coordinator then reads all
 hints, and afterwards all replicas. With 1, the answer is _unavailable_ if the unread members could form a write quorum, and an _r_

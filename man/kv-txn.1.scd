@@ -67,7 +67,7 @@ last input fails, so use *jq -s*.
 	Read *LINES* from stdin.
 
 *--ttl* _DURATION_
-	Expire stored values after this time, unless a line has _ttl_ or _expiry_.
+	Expire stored values after this time, unless a line has _ttl_, or a time as its _expiry_.
 
 *--no-expiry*
 	Never expire stored values, whatever the keyspace or lines say.

@@ -26,9 +26,10 @@ std::optional<LineSource> parse_source(BytesView text) {
   return LineSource{name, *siblings};
 }
 
-std::string source_for_retry(BytesView text) {
+std::string source_for_retry(BytesView text, bool replaces) {
   const std::optional<LineSource> source = parse_source(text);
-  return source && source->siblings > 1 ? std::string(source->name) + ":+" : std::string(text);
+  if (!source || source->siblings <= 1) return std::string(text);
+  return std::string(source->name) + (replaces ? "" : ":+");
 }
 
 }  // namespace kv

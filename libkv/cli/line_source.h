@@ -1,9 +1,9 @@
 // A context means something only for the key, keyspace and cluster from which it was read. So a
 // JSON line with a context names them in its field "source":
 //
-//   KEYSPACE:HASH      the key has one value; HASH covers all three names
+//   KEYSPACE:HASH      the line replaces the key's values; HASH covers all three names
 //   KEYSPACE:HASH:N    the line is one of N siblings
-//   KEYSPACE:HASH:+    the same in a rejects file, which may lack the other siblings
+//   KEYSPACE:HASH:+    a sibling in a rejects file, which is added to the key's values
 //
 // Pure.
 #pragma once
@@ -25,6 +25,7 @@ struct LineSource {
 /// Returns nothing for a field that has another meaning in somebody's own records.
 std::optional<LineSource> parse_source(BytesView text);
 
-std::string source_for_retry(BytesView text);
+/// `replaces` says whether the line is the one that replaces its key's values.
+std::string source_for_retry(BytesView text, bool replaces);
 
 }  // namespace kv

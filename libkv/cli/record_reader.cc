@@ -11,7 +11,6 @@
 #include "libkv/cli/field_scanner.h"
 #include "libkv/cli/foreign_exports.h"
 #include "libkv/cli/json_record.h"
-#include "libkv/cli/line_source.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/recent_keys.h"
 #include "libkv/cli/text_source.h"
@@ -427,7 +426,7 @@ std::string rejects_line(const RefusedRecord& refused) {
   line.number("record", refused.place).text("reason", refused.reason).bytes("key", record.key);
   if (!refused.keys_only) line.bytes("value", record.value);
   if (record.context) line.text("context", *record.context);
-  if (record.source) line.text("source", source_for_retry(*record.source));
+  if (record.source) line.text("source", *record.source);
   if (record.ttl) line.text("ttl", *record.ttl);
   if (record.expiry) line.text("expiry", *record.expiry);
   if (record.has_null_expiry) line.null("expiry");

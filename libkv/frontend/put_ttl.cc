@@ -42,7 +42,7 @@ Result<WallTime> parse_expiry(std::string_view text) {
   if (!expiry) return fail(ErrorKind::invalid, "expiry: " + expiry.error().what);
   if (*expiry >= kLatest)
     return fail(ErrorKind::invalid,
-                "expiry: is after the year 2200: leave it out for a value that never expires");
+                "expiry: is after the year 2200: use \"never\" for a value that never expires");
   return std::max(*expiry, WallTime(1us));  // 1970 stands for no expiry in a put.
 }
 

@@ -54,7 +54,10 @@ void set_expiry_of_edit(const ExpiryOptions& options, const Record& read, Renewa
   if (expiry) (renewal == Renewal::none ? write->expires_at : write->earlier_expiry) = *expiry;
 }
 
-/// Reads a record's "expiry". Errors: invalid.
+/// The "expiry" of a record whose value never expires, even in a keyspace with a time to live.
+inline constexpr std::string_view kNeverText = "never";
+
+/// Reads any other "expiry". Errors: invalid.
 Result<WallTime> parse_expiry(std::string_view text);
 
 /// As carried_ttl(), of a record's "ttl": `30m`. Errors: invalid.

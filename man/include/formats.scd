@@ -11,6 +11,6 @@
 	_value\_b64_ instead, in base64.
 
 	A value that expires has an _expiry_, such as _"2027-01-31T12:00:00Z"_; beside a _context_, it is null for
-	one that does not. In input, a time needs a zone: _Z_, or an offset such
-	as _+01:00_. A printed _context_ comes with an opaque _source_, which identifies its key, keyspace and cluster. If such
+	one that does not. In a keyspace with a time to live, a scan prints _"never"_ for such a value. In input, a time needs a zone:
+	_Z_, or an offset such as _+01:00_. A printed _context_ comes with an opaque _source_, which identifies its key, keyspace and cluster. If such
 	lines are loaded elsewhere, the context is ignored, and a key's lines together replace its values.

@@ -49,7 +49,9 @@ saved_keys() {
   kv-dump --r 1 >part
   kv-cluster start 3
   kv-cluster start 4
-  kv-dump --from backups >copy
+  assert_exit 1 kv-dump --from backups --jsonl
+  assert_exit 1 kv-dump --from backups
+  mv out copy
   for dump in part copy; do
     assert_exit 1 kv-restore --timeout 20s <"$dump"
     grep 'the dump is incomplete' err
@@ -63,7 +65,8 @@ saved_keys() {
   kv-cluster kill 2
   kv-cluster kill 3
   assert_exit 0 timeout 50 kv-backup --sloppy --timeout 1s backups
-  assert_equal "$(saved_keys backups)" 1
+  assert_exit 1 kv-dump --from backups --jsonl
+  assert_equal "$(wc -l <out)" 1
   assert_exit 1 kv-backup --verify backups
 }
 

@@ -2,9 +2,10 @@
 # The obvious command does no harm: edits and copies keep what they were not asked to change.
 
 load commands
+load gateways
 
 use_keyspaces() {
-  use_shared_cluster 3 --partitions 8
+  use_shared_cluster 4 --partitions 8 --encrypted
   ap=$KV_KEYSPACE cp=$KV_KEYSPACE-cp other=$KV_KEYSPACE-other
   kv-keyspace create "$cp" --kind cp
   kv-keyspace create "$other"
@@ -131,6 +132,26 @@ edit_each() {
   assert_exit 1 kv-get lasting
 }
 
+@test "a lasting value of a keyspace with a ttl stays lasting through a scan and a load" {
+  use_keyspaces
+  export KV_KEYSPACE=$cp
+  kv-put lasting 1
+  assert_equal "$(kv-scan --jsonl)" '{"key":"lasting","value":"1"}'
+  kv-keyspace alter "$cp" --ttl 1h
+  kv-backup --quiet --keyspace "$cp" backups
+  local scan load
+  for scan in 'kv-scan --jsonl' 'kv-scan --jsonl --unordered' 'kv-dump --from backups --jsonl'; do
+    for load in kv-put kv-txn; do
+      $scan | jq -c ".value = \"$load\"" | $load --jsonl
+      assert_equal "$(kv-get lasting) $(expiry_of lasting)" "$load null"
+    done
+  done
+  for load in kv-put kv-txn; do
+    $load --jsonl --ttl 2h <<<"{\"key\":\"$load\",\"value\":\"1\",\"expiry\":\"never\"}"
+    [[ $(expiry_of "$load") == 20* ]]
+  done
+}
+
 @test "lines with a context replace a key's values elsewhere, and spare concurrent writes at their source" {
   use_keyspaces
   kv-put one new && kv-put several a && kv-put --sibling several b && kv-put --sibling several c
@@ -151,6 +172,17 @@ edit_each() {
   kv-put --jsonl --keyspace "$other" --resume position <lines
   assert_exit 2 kv-put --jsonl --keyspace "$other-missing" --rejects bad <lines
   tail -n 1 bad | kv-put --jsonl --keyspace "$other"
+  assert_equal "$(values_of --keyspace "$other" several)" 'a b c'
+  kv-put --keyspace "$other" several old
+  kv-put --jsonl --keyspace "$other" <bad
+  assert_equal "$(values_of --keyspace "$other" several)" 'a b c'
+
+  # If the line that replaces the values fails, the other siblings wait for its retry.
+  kv-put --keyspace "$other" several old
+  jq -c 'if .value == "a" then .value *= 1100000 else . end' lines |
+    KV_VALUE_BYTES_MAX=2MiB assert_exit 2 kv-put --jsonl --keyspace "$other" --rejects large
+  assert_equal "$(values_of --keyspace "$other" several)" old
+  jq -c '.value |= .[:1]' large | kv-put --jsonl --keyspace "$other"
   assert_equal "$(values_of --keyspace "$other" several)" 'a b c'
   kv-keyspace create "$other-lww" --lww
   assert_exit 2 kv-put --jsonl --keyspace "$other-lww" <lines
@@ -258,4 +290,31 @@ END
   kv-scan --tsv | assert_exit 2 kv-del -
   assert_exit 0 kv-del --prefix a --yes --quiet
   assert_equal "$(<err)$(kv-scan --count)" 0
+}
+
+@test "a scan through kv-http that may lack keys fails after those that it finds" {
+  start_cluster 3 --partitions 8
+  kv-keyspace create one --n 1 --r 1 --w 1
+  seq -f $'k%g\tv' 40 | kv-put --tsv --keyspace one
+  kv-cluster stop 3 && kv-cluster wipe 3 && kv-cluster start 3
+  kv-wait --ready
+  start_http http 30s
+  assert_exit 18 curl -fsS "$url/v1/one/"
+  grep -q '"key":"k' out
+  tail -n 1 out | jq -e '.key == null and (.error | test("keys may be missing"))'
+}
+
+@test "kv-http rejects a key's siblings together if the line that replaces its values fails" {
+  use_http 3
+  local other=$ap-other
+  kv-keyspace create "$other"
+  put_siblings k a b c
+  kv-put --keyspace "$other" k old
+  kv-get --siblings k >lines
+  jq -c 'if .value == "a" then .value *= 1100000 else . end' lines >large
+  KV_VALUE_BYTES_MAX=2MiB start_http larger 30s
+  curl -s --data-binary @large "$url/v1/$other/" >rejects
+  assert_equal "$(values_of --keyspace "$other" k)" old
+  jq -c '.value |= .[:1]' rejects | curl -fsS --data-binary @- "$url/v1/$other/"
+  assert_equal "$(values_of --keyspace "$other" k)" 'a b c'
 }

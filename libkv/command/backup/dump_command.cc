@@ -35,7 +35,8 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
 }
 
 /// Prints the lines that kv-scan --jsonl would have printed.
-Result<ExitCode> print_as_scan(KeySource& keys, RecordWriter& writer, const Messages& messages) {
+Result<ExitCode> print_as_scan(KeySource& keys, bool has_ttl, RecordWriter& writer,
+                               const Messages& messages) {
   ScanOptions scan;
   scan.json_lines = true;
   uint64_t with_siblings = 0;
@@ -49,7 +50,7 @@ Result<ExitCode> print_as_scan(KeySource& keys, RecordWriter& writer, const Mess
       sibling.expiry = dumped.expiry;
       found.record.siblings.push_back(std::move(sibling));
     }
-    const Status shown = write_scanned(found, scan, {}, writer);
+    const Status shown = write_scanned(found, scan, {}, has_ttl, writer);
     if (!shown && shown.error().kind != ErrorKind::conflict) return fail(shown.error());
     if (!shown) ++with_siblings;
   }
@@ -65,6 +66,7 @@ struct OpenedBackup {
   std::string name;  ///< Of the keyspace and the backup.
   std::shared_ptr<Descriptor> read_lock;
   bool is_incomplete = false;
+  bool has_ttl = false;
 };
 
 Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags& flags,
@@ -75,8 +77,10 @@ Result<OpenedBackup> open_verified(const DumpOptions& options, const ClientFlags
   KV_TRY(ChainVerifier().verify(backup, keyspace));
   warn_if_incomplete(backup, messages, keyspace);
   KV_ASSIGN(auto keys, open_chain(backup, keyspace, options.scan.prefix.value_or("")));
+  const Keyspace* saved = backup.map.keyspace(keyspace);
   return OpenedBackup{std::move(keys), "keyspace " + keyspace + " of backup " + backup.path,
-                      backup.read_lock, backup.saved.at(keyspace).is_incomplete()};
+                      backup.read_lock, backup.saved.at(keyspace).is_incomplete(),
+                      saved != nullptr && saved->ttl != Duration::zero()};
 }
 
 Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flags,
@@ -88,7 +92,7 @@ Result<ExitCode> dump_backup(const DumpOptions& options, const ClientFlags& flag
   KV_TRY(writer.finish(backup.is_incomplete));
   KV_TRY(output.finish());
   messages.say("dumped " + std::to_string(writer.counts().keys) + " keys from " + backup.name);
-  return ExitCode::done;
+  return backup.is_incomplete ? ExitCode::no : ExitCode::done;
 }
 
 Result<ExitCode> print_backup(const DumpOptions& options, const ClientFlags& flags,
@@ -97,9 +101,11 @@ Result<ExitCode> print_backup(const DumpOptions& options, const ClientFlags& fla
   if (backup) messages.say("reading " + backup->name);
   Output output;
   RecordWriter writer(output, RecordFormat::json_lines);
-  Result<ExitCode> code = backup.and_then(
-      [&](const OpenedBackup& opened) { return print_as_scan(*opened.keys, writer, messages); });
+  Result<ExitCode> code = backup.and_then([&](const OpenedBackup& opened) {
+    return print_as_scan(*opened.keys, opened.has_ttl, writer, messages);
+  });
   if (!code) writer.miss();
+  if (code && backup->is_incomplete) code = combine(*code, ExitCode::no);
   KV_TRY(writer.finish());
   KV_TRY(output.finish());
   return code;

@@ -27,6 +27,7 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
     msg::ScanDone page = asked_ ? asked_->wait() : PendingPage(session_, cursor_.request()).wait();
     asked_.reset();
     KV_TRY(cursor_.take(page));
+    has_ttl_ = page.has_ttl;
     if (!cursor_.is_over()) {
       asked_.emplace(session_, cursor_.request());
       session_.client().turn(Duration::zero());

@@ -38,6 +38,11 @@ class RecordPages {
   /// Returns the next records; none at the end. In place of the end it returns unavailable if some
   /// partitions were read without a copy that is known to be whole.
   virtual Result<std::vector<msg::KeyRecord>> next() = 0;
+  /// Returns true if the keyspace had a time to live when the last records were read.
+  bool has_ttl() const { return has_ttl_; }
+
+ protected:
+  bool has_ttl_ = false;
 };
 
 class KeyScan final : public RecordPages {

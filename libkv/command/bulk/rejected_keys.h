@@ -25,11 +25,18 @@ struct RecordOutline {
   bool is_sibling;  ///< Its line is one of several for its key.
 };
 
+/// The reason for rejecting a sibling if RejectedKeys::contains() its key.
+inline constexpr const char* kBehindRejectText =
+    "an earlier line of its key was rejected, and its retry would replace this one";
+
 /// A `Tag` tells the caller where it keeps a reject.
 template <typename Tag>
 class RejectedKeys {
  public:
   bool empty() const { return rejects_.empty(); }
+  /// Returns true if the retry of a reject will replace the values of this record's key.
+  bool contains(const RecordOutline& record) const { return rejects_.contains(record.key); }
+  /// The record must have the source of its rejected line (source_for_retry()).
   void add(const RecordOutline& record, Tag tag) {
     // The retry of a sibling only adds it.
     if (!record.is_sibling)

@@ -42,6 +42,8 @@ class RejectsFile {
   void on_skipped(uint64_t place, const KeyValue& record);
   /// Removes the lines that a stored record has made obsolete.
   Status on_stored(uint64_t place, const KeyValue& record, PutMode mode);
+  /// Returns true if the retry of a line will replace this key's values.
+  bool will_replace(BytesView key) const { return by_key_.contains({{key, {}}, 0}); }
   Status sync();
   /// One of these is the last call. The second leaves the earlier rejects as they are.
   Status publish();

@@ -79,6 +79,7 @@ Result<std::vector<msg::KeyRecord>> UnorderedScan::next() {
     msg::ScanDone page = span.page.wait();
     const uint32_t known_doubtful = span.cursor.doubtful();
     KV_TRY(span.cursor.take(page));
+    has_ttl_ = page.has_ttl;
     doubtful_ += span.cursor.doubtful() - known_doubtful;
     span.records += page.records.size();
     if (page.records.size() > left_) page.records.resize(left_);

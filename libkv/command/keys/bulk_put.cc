@@ -33,7 +33,7 @@ struct Sent {
   SharedBytes value;
   std::optional<std::string> context, source, ttl, expiry;
   bool has_null_expiry;
-  PutMode mode = PutMode::over_what_is_there;  ///< Of its put.
+  PutMode mode = PutMode::sibling;  ///< Of its put, once its fields have been accepted.
 };
 
 /// Copies a field that the reader will overwrite.
@@ -127,8 +127,7 @@ class BulkPut {
         KV_TRY(resume_->note_read(pair != nullptr ? hash64(pair->value, hash64(pair->key)) : 0));
       if (resume_ && figures_.read <= resume_->settled()) {
         ++figures_.skipped;
-        if (pair != nullptr) fields_.skip(*pair);
-        if (pair != nullptr && rejects_) rejects_->on_skipped(reader_.place(), *pair);
+        if (pair != nullptr) skip(*pair);
         continue;
       }
       if (const BadRecord* bad = std::get_if<BadRecord>(&*read)) {
@@ -143,6 +142,12 @@ class BulkPut {
       KV_TRY(failed_);
       show_progress();
     }
+  }
+
+  void skip(KeyValue record) {
+    const std::string source = source_for_retry(record.source.value_or(""), fields_.skip(record));
+    if (record.source) record.source = source;
+    if (rejects_) rejects_->on_skipped(reader_.place(), record);
   }
 
   void refuse_malformed(const BadRecord& bad) {
@@ -186,7 +191,7 @@ class BulkPut {
   }
 
   /// Errors: invalid (one of the record's own fields is wrong), and those of learn_cluster().
-  Result<msg::ClientPut> compose_put(const Sent& sent, const KeyValue& record) {
+  Result<msg::ClientPut> compose_put(Sent& sent, const KeyValue& record) {
     msg::ClientPut put = session_.request<msg::ClientPut>();
     put.put = session_.client().next_put_id();
     put.key = sent.key;
@@ -201,8 +206,10 @@ class BulkPut {
       put.mode = PutMode::over_context;
       put.context = *options_.context;
     }
-    if (record.source) KV_TRY(learn_cluster(sent.key));
+    const Status knows_cluster = record.source ? learn_cluster(sent.key) : Status();
     KV_TRY(fields_.apply(record, session_.client().cluster(), &put));
+    sent.mode = put.mode;
+    KV_TRY(knows_cluster);
     return put;
   }
 
@@ -216,12 +223,17 @@ class BulkPut {
       refuse(sent, put.error().what, exit_code_of(put.error().kind));
       return settled();
     }
-    sent.mode = put->mode;
     const size_t bytes = put->key.size() + put->value.size() + 200;
     // Two puts of one key must not overtake each other: the later record wins.
     if (options_.mode != PutMode::sibling && !options_.tombstones) {
       const uint64_t key = hash64(sent.key.view());
       window_.work_while([&] { return keys_in_flight_.contains(key); });
+      if (sent.mode == PutMode::sibling && rejects_ && rejects_->will_replace(record.key)) {
+        window_.finish();
+        refuse(sent, kBehindRejectText,
+               figures_.code == ExitCode::done ? ExitCode::usage : figures_.code);
+        return settled();
+      }
       keys_in_flight_.insert(key);
     }
     window_.add(std::move(sent), std::move(*put), bytes);
@@ -270,7 +282,9 @@ class BulkPut {
     const std::string option_context = options_.context ? context_to_text(*options_.context) : "";
     if (options_.context) record.context = option_context;
     if (sent.context) record.context = *sent.context;
-    if (sent.source) record.source = *sent.source;
+    const std::string source =
+        source_for_retry(sent.source.value_or(""), sent.mode == PutMode::over_what_is_there);
+    if (sent.source) record.source = source;
     const std::string option_ttl = std::to_string(std::chrono::ceil<std::chrono::milliseconds>(
                                                       carried_ttl(options_.expiry.ttl))
                                                       .count()) +

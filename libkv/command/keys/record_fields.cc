@@ -12,9 +12,9 @@ Status RecordFields::apply(const KeyValue& record, ClusterId cluster, msg::Clien
   return record.context ? apply_context(record, cluster, put) : Status();
 }
 
-void RecordFields::skip(const KeyValue& record) {
-  if (const auto source = parse_source(record.source.value_or("")))
-    is_first_sibling(record, *source);
+bool RecordFields::skip(const KeyValue& record) {
+  const std::optional<LineSource> source = parse_source(record.source.value_or(""));
+  return !source || is_first_sibling(record, *source);
 }
 
 bool RecordFields::is_first_sibling(const KeyValue& record, const LineSource& source) {
@@ -50,6 +50,10 @@ Status RecordFields::apply_expiry(const KeyValue& record, msg::ClientPut* put) c
   }
   if (keeps_expiry_ && record.has_null_expiry && !record.ttl) set_expiry({.never = true}, put);
   if (!record.expiry || (!keeps_expiry_ && put->ttl != Duration::zero())) return {};
+  if (record.expiry == kNeverText) {
+    set_expiry({.never = true}, put);
+    return {};
+  }
   KV_ASSIGN(put->expires_at, parse_expiry(*record.expiry));
   if (keeps_expiry_ || put->expires_at > began_()) return {};
   return fail(ErrorKind::invalid,

@@ -21,8 +21,9 @@ class RecordFields {
   /// `put` has the keyspace, and what the options ask for. `cluster` matters only for a record with
   /// a source. Errors: invalid.
   Status apply(const KeyValue& record, ClusterId cluster, msg::ClientPut* put);
-  /// Notes a record that an earlier run has stored.
-  void skip(const KeyValue& record);
+  /// Notes a record that an earlier run has stored or rejected. Returns false if it is a later one
+  /// of its key's siblings.
+  bool skip(const KeyValue& record);
 
  private:
   Status apply_context(const KeyValue& record, ClusterId cluster, msg::ClientPut* put);

@@ -46,7 +46,7 @@ ExitCode print_records(const Session& session, RecordPages& scan, const ScanOpti
     if (page->empty()) return code;
     const KeyspaceName origin = session.origin();
     for (const msg::KeyRecord& found : *page) {
-      const Status shown = write_scanned(found, options, origin, writer);
+      const Status shown = write_scanned(found, options, origin, scan.has_ttl(), writer);
       if (shown) continue;
       if (options.keys_only) writer.miss();
       const bool ends = exit_code_of(shown.error().kind) == ExitCode::local;
@@ -95,12 +95,13 @@ ExitCode print_count(Session& session, UnorderedScan& scan, const Messages& mess
 }  // namespace
 
 Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
-                     const KeyspaceName& origin, RecordWriter& writer) {
+                     const KeyspaceName& origin, bool has_ttl, RecordWriter& writer) {
   const BytesView key = found.key.view();
   if (options.keys_only) return writer.write({key, {}});
   if (options.meta) return show_meta(key, found.record, writer);
   const ShowOptions show_options{options.siblings, options.expiry,
-                                 options.json_lines && options.siblings ? &origin : nullptr};
+                                 options.json_lines && options.siblings ? &origin : nullptr,
+                                 has_ttl};
   const Status shown = show(key, found.record, show_options, writer);
   if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
   KV_TRY(

@@ -32,7 +32,7 @@ struct ScanOptions {
 /// the error says why. -0 has no place for such a record: there only the end of the output says
 /// that one is missing.
 Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
-                     const KeyspaceName& origin, RecordWriter& writer);
+                     const KeyspaceName& origin, bool has_ttl, RecordWriter& writer);
 
 ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Messages& messages);
 

@@ -31,6 +31,8 @@ JsonLine more_members(const Sibling& sibling, const ShowOptions& options,
     members.text("expiry", time_text(*sibling.expiry));
   } else if (!source.empty()) {
     members.null("expiry");  // An edit of this line must not get the keyspace's time to live.
+  } else if (options.has_ttl) {
+    members.text("expiry", kNeverText);
   }
   return members;
 }

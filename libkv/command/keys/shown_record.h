@@ -16,6 +16,8 @@ struct ShowOptions {
   bool siblings = false;  ///< JSON Lines with a line for each, and its dot.
   bool meta = false;      ///< JSON Lines: timestamp and size, and an expiry of null, too.
   const KeyspaceName* origin = nullptr;  ///< JSON Lines: the causal context and its source, too.
+  /// The keyspace has a time to live, so a line without an expiry would get one when it is stored.
+  bool has_ttl = false;
 };
 
 /// Writes the record's value, or its siblings where they were asked for. JSON Lines have the

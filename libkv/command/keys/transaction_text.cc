@@ -106,7 +106,8 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   const std::optional<std::string> ttl = members.take("ttl"), expiry = members.take("expiry");
   if (value && deletes) return fail(ErrorKind::invalid, "value and delete exclude each other");
   // A line that was read has its expiry, also after it was turned into a delete or a condition.
-  if (!value && (ttl || (expiry && key->condition != ConditionKind::version)))
+  if (!value &&
+      (ttl || (expiry && expiry != kNeverText && key->condition != ConditionKind::version)))
     return fail(ErrorKind::invalid, "a ttl or expiry needs a value");
   if (deletes) key->action = msg::TxnAction::remove;
   if (!value) return {};
@@ -115,6 +116,8 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   if (key->never_expires) return {};
   if (ttl) {
     KV_ASSIGN(key->ttl, parse_ttl(*ttl));
+  } else if (expiry == kNeverText) {
+    if (key->ttl == Duration::zero()) set_expiry({.never = true}, key);
   } else if (expiry) {
     // A line that kv has printed without --meta is an edit, as with --with.
     const bool is_edit = members.has("source") && !members.has("timestamp");

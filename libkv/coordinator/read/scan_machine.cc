@@ -631,6 +631,7 @@ void ScanMachine::finish_page(bool more, const Step& step) {
   done.more = more && frontier_.has_value();
   done.outlined = request_.outlined;
   done.keyspace = plan_.keyspace->id;
+  done.has_ttl = plan_.keyspace->ttl != Duration::zero();
   done.doubtful = static_cast<uint32_t>(doubtful_);
   done.partitions = static_cast<uint32_t>(plan_.map->partitions());
   done.span =

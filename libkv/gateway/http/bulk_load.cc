@@ -46,10 +46,14 @@ void BulkLoad::rewind() {
 }
 
 Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, ClusterId cluster) {
-  if (record.source && cluster.is_none())
-    return fail(ErrorKind::unavailable, "no coordinator has answered");
   msg::ClientPut put = options_.model;
   KV_TRY(fields_.apply(record, cluster, &put));
+  if (put.mode == PutMode::over_what_is_there) {
+    replaces_.back() = true;
+    last_read_.is_sibling = false;
+  }
+  if (record.source && cluster.is_none())
+    return fail(ErrorKind::unavailable, "no coordinator has answered");
   put.key = SharedBytes::copy_of(record.key);
   put.value = SharedBytes::copy_of(record.value);
   return put;
@@ -80,6 +84,7 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId 
     }
     last_read_ = {*record, outcomes_.size()};
     outcomes_.push_back(0);
+    replaces_.push_back(false);
     Result<msg::ClientPut> put = put_of(*record, cluster);
     if (!put || given_up_) {
       reject(outcomes_.size() - 1, put ? given_up_.value_or(Error()) : put.error());
@@ -90,7 +95,14 @@ std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId 
   }
   // Two puts of one key must not overtake each other.
   const uint64_t key_hash = hash64(held_->key.view());
-  if (!keys_in_flight_.insert(key_hash).second) return std::nullopt;
+  if (keys_in_flight_.contains(key_hash)) return std::nullopt;
+  if (held_->mode == PutMode::sibling && options_.model.mode != PutMode::sibling &&
+      rejected_keys_.contains(last_read_)) {
+    held_.reset();
+    reject(last_read_.place, {ErrorKind::invalid, kBehindRejectText});
+    return std::nullopt;
+  }
+  keys_in_flight_.insert(key_hash);
   NumberedPut next{next_number_++, std::move(*held_)};
   held_.reset();
   sent_.emplace(next.number, Sent{last_read_, key_hash, next.put.mode,
@@ -169,8 +181,11 @@ bool BulkLoad::append_next_reject(std::string* lines) {
   if (const BadRecord* bad = std::get_if<BadRecord>(&*line)) {
     *lines += rejects_line(*bad);
   } else if (const uint8_t outcome = outcomes_.at(reported_++); outcome != 0) {
-    *lines +=
-        rejects_line(RefusedRecord{reader_->place(), reasons_[outcome], std::get<KeyValue>(*line)});
+    KeyValue record = std::get<KeyValue>(*line);
+    const std::string source =
+        source_for_retry(record.source.value_or(""), replaces_[reported_ - 1]);
+    if (record.source) record.source = source;
+    *lines += rejects_line(RefusedRecord{reader_->place(), reasons_[outcome], record});
   }
   return true;
 }

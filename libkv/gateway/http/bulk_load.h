@@ -91,6 +91,7 @@ class BulkLoad {
   std::optional<Error> given_up_;
   std::optional<Error> fatal_;     // An error that concerns the whole request.
   std::vector<uint8_t> outcomes_;  // For each well-formed record, an index of `reasons_`.
+  std::vector<bool> replaces_;     // For each of them, whether it replaces its key's values.
   std::vector<std::string> reasons_{""};
   RejectedKeys<size_t> rejected_keys_;
   size_t reported_ = 0;  // The second pass has read so many of these records.

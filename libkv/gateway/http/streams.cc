@@ -74,18 +74,12 @@ class Streams::ScanStream final : public Stream {
     for (auto& [number, reply] : std::exchange(replies_, {})) {
       is_asking_ = false;
       const auto& page = std::get<msg::ScanDone>(reply);
-      const bool was_trusted = has_begun() && cursor_.doubtful() == 0;
-      Status taken = cursor_.take(page);
-      // It is too late for the header that warns.
-      if (taken && was_trusted && page.doubtful > 0)
-        taken = fail(ErrorKind::unavailable, doubtful_text(page.doubtful));
-      if (!taken) {
-        fail_with(taken.error(),
-                  JsonLine().null("key").null("value").text("error", taken.error().what).line());
-        return false;
-      }
+      if (const Status taken = cursor_.take(page); !taken) return end(taken.error());
       write(page);
     }
+    // As with kv-scan, the keys that could be read come before this error.
+    if (cursor_.is_over() && cursor_.doubtful() > 0)
+      return end({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
     if (cursor_.is_over()) {
       begin(kJsonLinesType);
       exchange_->finish(true);
@@ -107,6 +101,10 @@ class Streams::ScanStream final : public Stream {
     return scan;
   }
 
+  bool end(const Error& error) {
+    fail_with(error, JsonLine().null("key").null("value").text("error", error.what).line());
+    return false;
+  }
   void write(const msg::ScanDone& page) {
     HttpHeaders headers;
     if (page.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(page.doubtful));
@@ -116,7 +114,7 @@ class Streams::ScanStream final : public Stream {
     RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
     // The only possible error is a key with siblings, and its line says so.
     for (const msg::KeyRecord& found : page.records)
-      static_cast<void>(write_scanned(found, options_, origin, writer));
+      static_cast<void>(write_scanned(found, options_, origin, page.has_ttl, writer));
     exchange_->write(lines.text);
   }
 

@@ -409,8 +409,9 @@ struct ScanDone {
   PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
   IntentNews intents = {};
   Coverage coverage = Coverage::unchecked;  ///< If it is `incomplete`, `detail` says why.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p)
-  static constexpr size_t kLaterFields = 8;
+  bool has_ttl = false;                     ///< The keyspace has a time to live.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
+  static constexpr size_t kLaterFields = 9;
 };
 
 }  // namespace kv::msg

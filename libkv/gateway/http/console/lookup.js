@@ -79,13 +79,13 @@ function button(label, onClick) {
 async function listKeys(ask, keyspace, prefix, from) {
   const response = await ask(`v1/${keyspace}/?keys&limit=${KEYS_PER_PAGE + 1}&prefix=${encoded(prefix)}&from=${encoded(from)}`);
   if (!response.ok) return [html('p', {}, await errorText(response))];
+  const warning = response.headers.get('Kv-Warning');
+  if (warning) return [html('p', {}, `The lookup failed: ${warning}`)];
   const keys = (await response.text()).split('\n').filter(Boolean).map((line) => bytesOf(line, 'key'));
   const [next] = keys.splice(KEYS_PER_PAGE);
   const items = keys.map((key) => html('li', {}, button(keyView(key), () => showIn('found', lookUp(ask, keyspace, key)))));
-  const warning = response.headers.get('Kv-Warning');
   return [
     keys.length ? html('ul', {}, ...items) : html('p', {}, 'No key has this prefix.'),
-    ...(warning ? [html('p', { class: 'hint' }, `Warning: ${warning}`)] : []),
     ...(next ? [button('Next page', () => showIn('listed', listKeys(ask, keyspace, prefix, next)))] : []),
   ];
 }
