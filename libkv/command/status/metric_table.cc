@@ -33,8 +33,7 @@ constexpr Metric kClusterMetrics[] = {
     {"kv_cluster_replicas_unproven", kGauge, "replicas",
      "Replicas that have not been found equal to the others since their kv-repair started."},
     {"kv_keyspace_keys", kGauge, "keys",
-     "Keys that have a value. Exact for a small keyspace, and estimated from some partitions for a "
-     "large one.",
+     "Keys that have a value. It is an estimate in a large keyspace, and while a member is down.",
      "keyspace"},
     {"kv_keyspace_bytes", kGauge, "bytes",
      "The size of the keys that have a value, and of their values, in one replica and before "

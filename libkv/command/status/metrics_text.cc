@@ -28,6 +28,17 @@ uint64_t count_moving_replicas(const Report& ring) {
   return moving;
 }
 
+uint64_t count_replicas_of(const Report& keyspace, const Report& ring) {
+  uint64_t replicas = 0;
+  for (const Report& placement : elements_at(ring, {"placements"})) {
+    if (number_at(placement, {"placement"}) != number_at(keyspace, {"placement"})) continue;
+    for (const Report& row : elements_at(placement, {"rows"}))
+      for (const Report& slot : elements_at(row, {"slots"}))
+        replicas += number_at(slot, {"owner"}) != 0 ? 1 : 0;
+  }
+  return replicas;
+}
+
 void add_proof_metrics(const Report& status, MetricsPage* page) {
   double oldest = 0;
   uint64_t unproven = 0;
@@ -145,7 +156,8 @@ std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey) 
       return static_cast<uint64_t>(std::llround(factor * static_cast<double>(sum)));
     };
     sizes[text_at(keyspace, {"name"})] = {scaled(size.keys), scaled(size.bytes),
-                                          scaled(size.expiring)};
+                                          scaled(size.expiring),
+                                          partitions != count_replicas_of(keyspace, survey.ring)};
   }
   return sizes;
 }

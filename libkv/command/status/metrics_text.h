@@ -16,6 +16,9 @@ void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page);
 struct KeyspaceSize {
   uint64_t keys = 0, bytes = 0;
   uint64_t expiring = 0;  ///< The keys that have an expiry.
+  /// Some replicas were not counted, because the keyspace is large or a member is down. Their
+  /// partitions then weigh less than the others.
+  bool is_estimate = false;
 };
 /// Extrapolates from the partitions that members have counted. A keyspace that none has counted yet
 /// is missing.
