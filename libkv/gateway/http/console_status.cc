@@ -4,6 +4,7 @@
 #include "libkv/command/status/cluster_traffic.h"
 #include "libkv/command/status/metrics_text.h"
 #include "libkv/command/status/ring_text.h"
+#include "libkv/command/status/space.h"
 
 namespace kv::http {
 
@@ -18,17 +19,24 @@ Report console_member(const Report& row, const MemberSurvey& member) {
   if (!member.status) return shown;
   for (const char* name : {"disk_free_bytes", "version"})
     shown.set(name, copy_at(*member.status, {"node", name}));
-  for (const char* name : {"outcomes", "get_us_counts", "put_us_counts"})
+  for (const char* name :
+       {"outcomes", "get_us_counts", "put_us_counts", "scan_us_counts", "transaction_us_counts"})
     shown.set(name, copy_at(*member.status, {"coordinator", name}));
   return shown;
 }
 
 Report console_keyspaces(const ClusterSurvey& survey) {
   const std::map<std::string, KeyspaceSize> sizes = keyspace_sizes(survey);
+  const std::map<std::string, LimitUse> uses = size_limit_uses(survey);
   Report all = Report::array();
   for (Report keyspace : elements_at(survey.ring, {"keyspaces"})) {
-    if (const auto size = sizes.find(text_at(keyspace, {"name"})); size != sizes.end())
+    const std::string name = text_at(keyspace, {"name"});
+    if (const auto size = sizes.find(name); size != sizes.end()) {
       keyspace.set("keys", size->second.keys).set("bytes", size->second.bytes);
+      keyspace.set("is_estimate", size->second.is_estimate);
+    }
+    if (const auto use = uses.find(name); use != uses.end())
+      keyspace.set("limit_used_ratio", use->second.ratio);
     all.append(std::move(keyspace));
   }
   return all;
@@ -61,7 +69,7 @@ Report console_status(const ClusterSurvey& survey, Instant taken) {
   const std::string line = health_of(status).line;
   Report shown = Report::object().set("seconds", seconds_of(taken.time_since_epoch()));
   shown.set("health", line.substr(0, line.find(':'))).set("version", KV_VERSION);
-  for (const char* name : {"cluster", "epoch", "voters", "troubles", "disagreements"})
+  for (const char* name : {"cluster", "epoch", "voters", "findings", "troubles", "disagreements"})
     shown.set(name, copy_at(status, {name}));
   shown.set("next", text_at(status, {"verdict", "next"}));
   Report without_next = status;
