@@ -29,23 +29,46 @@ export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(
 /** @type {(id: string) => string} */
 export const valueOf = (id) => /** @type {HTMLInputElement} */ (byId(id)).value;
 
+/** @type {(node: Node) => string} */
+const identityOf = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute('data-id') : ''}`;
+
+/** @type {(node: Node, model: Node) => void} */
+function copyInto(node, model) {
+  if (node instanceof Element && model instanceof Element) {
+    for (const name of node.getAttributeNames()) if (!model.hasAttribute(name)) node.removeAttribute(name);
+    for (const { name, value } of [...model.attributes]) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+    update(node, [...model.childNodes]);
+  } else if (node.nodeValue !== model.nodeValue) {
+    node.nodeValue = model.nodeValue;
+  }
+}
+
 /**
- * Makes `parent` hold the children. Nodes that have not changed stay, and so do selection and focus.
+ * Makes `parent` look as if it held the children. It changes its present nodes where their tag and `data-id` match, so
+ * that the focus and selected text stay. The children must therefore have no event listeners.
  * @param {Node} parent
  * @param {Node[]} children
  */
 export function update(parent, children) {
-  children.forEach((child, i) => {
-    const old = parent.childNodes[i];
-    if (!old) parent.appendChild(child);
-    else if (old.cloneNode().isEqualNode(child.cloneNode())) update(old, [...child.childNodes]);
-    else old.replaceWith(child);
+  const unused = [...parent.childNodes];
+  const nodes = children.map((child) => {
+    const index = unused.findIndex((node) => identityOf(node) === identityOf(child));
+    if (index < 0) return child;
+    const [node] = unused.splice(index, 1);
+    copyInto(node, child);
+    return node;
   });
-  while (parent.childNodes.length > children.length) parent.childNodes[children.length].remove();
+  for (const node of unused) node.remove();
+  nodes.forEach((node, i) => {
+    if (parent.childNodes[i] !== node) parent.insertBefore(node, parent.childNodes[i] || null);
+  });
 }
 
-/** @type {(number: number) => string} */
-const threeDigits = (number) => number.toLocaleString('en', { maximumSignificantDigits: 3 });
+/**
+ * Rounds to three digits, but keeps all digits before the point.
+ * @type {(number: number) => string}
+ */
+const threeDigits = (number) => (number >= 100 ? countText(number) : number.toLocaleString('en', { maximumSignificantDigits: 3 }));
 
 /** @type {(count: number) => string} */
 export const countText = (count) => Math.round(count).toLocaleString('en');
@@ -67,19 +90,22 @@ export const ageText = (seconds) => {
 export const sizeText = (bytes) => {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
-  return `${power === 0 ? bytes : threeDigits(bytes / 1024 ** power)} ${units[power]}`;
+  return `${threeDigits(bytes / 1024 ** power)} ${units[power]}`;
 };
+
+/** @type {(ratio: number) => string} */
+export const percentText = (ratio) => `${countText(100 * ratio)} %`;
 
 /** @type {(count: number, noun: string) => string} */
 export const plural = (count, noun) => `${countText(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 /**
  * A state has a symbol and a word, so that its colour is not needed.
- * @param {import('./types.js').Status['health']} health
+ * @param {import('./types.js').Status['health'] | 'notice'} health
  * @param {string} text
  */
 export function stateLabel(health, text) {
-  const symbols = { healthy: '✓', degraded: '▲', failing: '✕' };
+  const symbols = { healthy: '✓', notice: '●', degraded: '▲', failing: '✕' };
   return html('span', { class: `state ${health}` }, `${symbols[health]} ${text}`);
 }
 

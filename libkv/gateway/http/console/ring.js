@@ -101,7 +101,7 @@ export function showRing(status) {
   shown = status;
   if (!status.members.some((member) => member.member === selected)) selected = 0;
   const legend = html('div', { class: 'legend' }, ...status.members.map((member) => html('button', {
-    'data-member': member.member,
+    'data-id': member.member,
     'aria-pressed': String(selected === member.member),
     title: `Pick out the replicas of member ${member.member}`,
   }, swatch(member), `${member.member}${isDown(member) ? ' ✕' : ''}`)));
@@ -111,7 +111,7 @@ export function showRing(status) {
 byId('ring').addEventListener('click', (event) => {
   const button = /** @type {Element} */ (event.target).closest('button');
   if (!button || !shown) return;
-  const member = Number(button.dataset.member);
+  const member = Number(button.dataset.id);
   selected = selected === member ? 0 : member;
   showRing(shown);
 });
