@@ -1,7 +1,7 @@
 console_types = {'html': 'text/html', 'css': 'text/css', 'js': 'text/javascript', 'svg': 'image/svg+xml'}
 console_rows = ''
-foreach name : ['index.html', 'console.css', 'console.js', 'charts.js', 'elements.js', 'lookup.js', 'ring.js',
-    'tables.js', 'icon.svg']
+foreach name : ['index.html', 'console.css', 'console.js', 'bytes.js', 'charts.js', 'elements.js', 'lookup.js',
+    'ring.js', 'tables.js', 'icon.svg']
   console_rows += '{"' + (name == 'index.html' ? '/' : '/console/' + name) + '", "'
   console_rows += console_types[name.split('.')[1]] + '; charset=utf-8", '
   console_rows += 'R"file(' + fs.read('console' / name) + ')file"},\n'

@@ -1,40 +1,21 @@
 // The box that lists keys, and shows a key's value and its replicas.
-import { byId, errorText, html, plural, update, valueOf } from './elements.js';
+import { hexText, keyView, parseKey, utf8, valueView } from './bytes.js';
+import { byId, errorText, html, update, valueOf } from './elements.js';
 
 /** @typedef {(path: string) => Promise<Response>} Ask */
 
-const SHOWN_BYTES_MAX = 4096;
 const KEYS_PER_PAGE = 100;
-
-/** @type {(bytes: Uint8Array) => Node[]} */
-function valueView(bytes) {
-  const start = bytes.subarray(0, SHOWN_BYTES_MAX);
-  let note = plural(bytes.length, 'byte');
-  if (start.length < bytes.length) note += `; the first ${plural(start.length, 'byte')} are shown`;
-  let text;
-  try {
-    // As a stream, the text may end within a character.
-    text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(start, { stream: start.length < bytes.length });
-  } catch (notText) {
-    text = [...start].map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
-    note += ', in hexadecimal';
-  }
-  return [html('pre', { class: 'value' }, text), html('p', { class: 'hint' }, note)];
-}
 
 /** @type {(line: string, field: string) => Uint8Array} */
 function bytesOf(line, field) {
   const record = JSON.parse(line);
   if (record.error) throw new Error(record.error);
-  if (typeof record[field] === 'string') return new TextEncoder().encode(record[field]);
+  if (typeof record[field] === 'string') return utf8(record[field]);
   return Uint8Array.from(atob(record[`${field}_b64`]), (character) => character.charCodeAt(0));
 }
 
 /** @type {(key: Uint8Array) => string} */
-const encoded = (key) => [...key].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
-
-/** @type {(key: Uint8Array) => Node} */
-const keyView = (key) => html('code', {}, new TextDecoder().decode(key));
+const encoded = (key) => hexText(key, '%');
 
 /** @type {(response: Response) => Promise<Node[]>} */
 async function valuesView(response) {
@@ -55,18 +36,23 @@ async function lookUp(ask, keyspace, key) {
   // The replicas come first, because a get repairs those that differ.
   const replicas = await replicasView(await ask(`console/explain?keyspace=${keyspace}&key=${encoded(key)}`));
   const values = await valuesView(await ask(`v1/${keyspace}/?key=${encoded(key)}`));
-  return [html('h3', {}, 'Value of ', keyView(key)), ...values, html('h3', {}, 'Replicas'), replicas];
+  return [...values, html('h3', {}, 'Replicas'), replicas];
 }
 
 /**
- * Shows the view in the element once it has arrived, unless a later one has been requested.
- * @type {(id: string, view: Promise<Node[]>) => Promise<void>}
+ * Shows the heading in the element, and the view below it once that has arrived, unless a later one has been requested.
+ * @type {(id: string, heading: (Node | string)[], view: Promise<Node[]>) => Promise<void>}
  */
-async function showIn(id, view) {
+async function showIn(id, heading, view) {
   const placeholder = html('p', { class: 'hint' }, 'Looking…');
-  byId(id).replaceChildren(placeholder);
+  // The focus would be lost with a button that is replaced.
+  if (byId(id).contains(document.activeElement)) byId(id).focus();
+  byId(id).replaceChildren(html('h3', {}, ...heading), placeholder);
   placeholder.replaceWith(...await view.catch((error) => [html('p', {}, `The lookup failed: ${error.message}`)]));
 }
+
+/** @type {(ask: Ask, keyspace: string, key: Uint8Array) => Promise<void>} */
+const showValue = (ask, keyspace, key) => showIn('found', ['Value of ', keyView(key), ` in ${keyspace}`], lookUp(ask, keyspace, key));
 
 /** @type {(label: Node | string, onClick: () => unknown) => Node} */
 function button(label, onClick) {
@@ -83,24 +69,38 @@ async function listKeys(ask, keyspace, prefix, from) {
   if (warning) return [html('p', {}, `The lookup failed: ${warning}`)];
   const keys = (await response.text()).split('\n').filter(Boolean).map((line) => bytesOf(line, 'key'));
   const [next] = keys.splice(KEYS_PER_PAGE);
-  const items = keys.map((key) => html('li', {}, button(keyView(key), () => showIn('found', lookUp(ask, keyspace, key)))));
+  const items = keys.map((key) => html('li', {}, button(keyView(key), () => showValue(ask, keyspace, key))));
   return [
     keys.length ? html('ul', {}, ...items) : html('p', {}, 'No key has this prefix.'),
-    ...(next ? [button('Next page', () => showIn('listed', listKeys(ask, keyspace, prefix, next)))] : []),
+    ...(next ? [button('Next page', () => showKeys(ask, keyspace, prefix, next))] : []),
   ];
+}
+
+/** @type {(ask: Ask, keyspace: string, prefix: Uint8Array, from: Uint8Array) => Promise<void>} */
+function showKeys(ask, keyspace, prefix, from) {
+  const heading = [`Keys in ${keyspace}`, ...(prefix.length ? [' that begin with ', keyView(prefix)] : [])];
+  return showIn('listed', heading, listKeys(ask, keyspace, prefix, from));
 }
 
 /** @param {Ask} ask */
 export function startLookup(ask) {
-  const typed = () => new TextEncoder().encode(valueOf('lookup-key'));
+  const typed = () => parseKey(valueOf('lookup-key'));
   byId('lookup').addEventListener('submit', (event) => {
     event.preventDefault();
-    showIn('found', lookUp(ask, valueOf('lookup-keyspace'), typed()));
+    showValue(ask, valueOf('lookup-keyspace'), typed());
   });
-  byId('list').addEventListener('click', () => showIn('listed', listKeys(ask, valueOf('lookup-keyspace'), typed(), typed())));
+  byId('list').addEventListener('click', () => showKeys(ask, valueOf('lookup-keyspace'), typed(), typed()));
 }
 
-/** @param {import('./types.js').Status} status */
+/**
+ * Offers the keyspaces. Only the user changes the choice, so a chosen keyspace stays on offer after it is dropped.
+ * @param {import('./types.js').Status} status
+ */
 export function offerKeyspaces(status) {
-  update(byId('lookup-keyspace'), status.keyspaces.map(({ name }) => html('option', { value: name }, name)));
+  const select = /** @type {HTMLSelectElement} */ (byId('lookup-keyspace'));
+  const chosen = select.value;
+  const labels = new Map(status.keyspaces.map(({ name }) => [name, name]));
+  if (chosen && !labels.has(chosen)) labels.set(chosen, `${chosen} (dropped)`);
+  update(select, [...labels].map(([value, label]) => html('option', { value }, label)));
+  if (chosen && select.value !== chosen) select.value = chosen;
 }
