@@ -217,16 +217,27 @@ These routes and the console need only the role _read_. They share one survey, w
 
 # THE CONSOLE
 
-The page at _/_ shows the report of *kv-status*(1), the ring, request rates, latencies and keyspaces. It refreshes about once a
-second, and warns if that fails or its data is over seven seconds old. It loads nothing from other hosts, and cannot change the
-cluster. It asks for the gateway's token, if any, and keeps it until the tab is closed. The routes below _/console/_ are internal.
+The page at _/_ shows the verdict and findings of *kv-status*(1), the ring, request rates, latencies, members, keyspaces, and the
+clients, hot keys and slow requests of *kv-top*(1). It refreshes about once a second, and warns if that fails or its data is over
+seven seconds old. It loads nothing from other hosts, and cannot change the cluster. It asks for the gateway's token, if any, and
+keeps it until the tab is closed. The routes below _/console/_ are internal.
 
 In the ring, the partitions run clockwise. Each band is one replica in its member's colour, the first outermost. Hatched replicas
-are on members that are down, and a mark on the rim shows a move. A keyspace's keys and size count one replica, before
-compression, and are estimates in a large keyspace.
+are on members that are down, and a mark on the rim shows a move.
+
+The charts show gets, puts, scans and transactions, and have a gap where the page had no data. A request that is invalid or
+denied, such as a write to a read-only or full keyspace, counts as _rejected_ and not in the rate of its kind. One that fails, or
+whose outcome is unknown, counts as _failed_.
+
+A keyspace's keys and size count one replica, before compression. The sign ≈ marks an estimate, as in a large keyspace or while a
+member is down. "Limits" shows whether the keyspace is read-only or protected, its ttl, and the use of its size limit.
 
 "List keys" shows the keys with a prefix. "Look up a key" shows the first 4 KiB of a value and, if the gateway's client has the
-role _admin_, its replicas as *kv-explain*(1) does.
+role _admin_, its replicas as *kv-explain*(1) does. A value is shown in hexadecimal if it is not UTF-8, is blank, or has control
+characters other than tabs and line ends. If the gateway's client has the role _monitor_, the console shows no keys or values.
+
+In a key, the console writes a backslash as _\\\\_, and a byte as _\\xNN_ if it is invisible or not text, or is a leading, trailing
+or repeated space. The field for a key or prefix reads the same notation.
 
 # ACCESS
 

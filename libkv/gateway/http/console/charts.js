@@ -3,42 +3,48 @@ import { byId, html, rateText, svg, timeText, update } from './elements.js';
 
 /** @typedef {import('./types.js').Status} Status */
 /** @typedef {import('./types.js').Member} Member */
-/** @typedef {Record<string, number>} Point It has `seconds`, and NaN where a series has no value. */
+/**
+ * @typedef {Record<string, number>} Point
+ * It covers the time from `since` to `seconds`, and has NaN where a series has no value.
+ */
 /** @typedef {{name: string, style: string}} Series */
 
 const SPAN_SECONDS = 120;
+/** A mean over a longer time would hide when the requests came. */
+const POINT_SECONDS_MAX = 5;
+const KINDS = /** @type {const} */ (['get', 'put', 'scan', 'transaction']);
 /** @type {Series[]} */
 const RATES = [
-  { name: 'gets', style: 'get' },
-  { name: 'puts', style: 'put dashed' },
-  { name: 'scans', style: 'scan dotted' },
-  { name: 'failed', style: 'failed dash-dotted' },
+  ...KINDS.map((kind) => ({ name: `${kind}s`, style: kind })),
+  { name: 'rejected', style: 'rejected' },
+  { name: 'failed', style: 'failed' },
 ];
 /** @type {Series[]} */
-const LATENCIES = [
-  { name: 'get p50', style: 'get' },
-  { name: 'get p99', style: 'get dotted' },
-  { name: 'put p50', style: 'put dashed' },
-  { name: 'put p99', style: 'put dash-dotted' },
-];
+const LATENCIES = KINDS.flatMap((kind) => [{ name: `${kind} p50`, style: kind }, { name: `${kind} p99`, style: `${kind} thin` }]);
 
 /** @type {Point[]} */
 let points = [];
 /** @type {?Status} */
-let previous = null;
+let latest = null;
+
+/** @type {(sums: Map<string, number>, name: string, count: number) => unknown} */
+const add = (sums, name, count) => sums.set(name, (sums.get(name) || 0) + count);
 
 /**
- * Returns a member's counters by name: `get`, `failed`, and `get 1048` for a bucket of latencies.
+ * Returns a member's counters by name: one for each series of RATES, and `get 1048` for a bucket of latencies.
  * @type {(member: Member) => Map<string, number>}
  */
 function countersOf(member) {
-  const counters = new Map([['failed', 0]]);
+  /** @type {Map<string, number>} */
+  const counters = new Map();
   for (const [kind, outcomes] of Object.entries(member.outcomes || {})) {
-    counters.set(kind, Object.values(outcomes).reduce((sum, count) => sum + count, 0));
-    counters.set('failed', (counters.get('failed') || 0) + outcomes.failed + outcomes.unknown);
+    add(counters, `${kind}s`, outcomes.ok + outcomes.conflict);
+    add(counters, 'rejected', outcomes.rejected);
+    add(counters, 'failed', outcomes.failed + outcomes.unknown);
   }
-  for (const [edge, count] of member.get_us_counts || []) counters.set(`get ${edge}`, count);
-  for (const [edge, count] of member.put_us_counts || []) counters.set(`put ${edge}`, count);
+  for (const kind of KINDS) {
+    for (const [edge, count] of member[`${kind}_us_counts`] || []) add(counters, `${kind} ${edge}`, count);
+  }
   return counters;
 }
 
@@ -53,9 +59,7 @@ function rises(before, after) {
     const earlier = before.members.find((each) => each.member === member.member);
     if (!earlier || !earlier.outcomes) continue;
     const old = countersOf(earlier);
-    for (const [name, count] of countersOf(member)) {
-      sums.set(name, (sums.get(name) || 0) + Math.max(0, count - (old.get(name) || 0)));
-    }
+    for (const [name, count] of countersOf(member)) add(sums, name, Math.max(0, count - (old.get(name) || 0)));
   }
   return sums;
 }
@@ -75,19 +79,14 @@ function percentile(sums, kind, fraction) {
 /** @type {(before: Status, after: Status) => Point} */
 function pointOf(before, after) {
   const sums = rises(before, after);
-  /** @type {(name: string) => number} */
-  const rate = (name) => (sums.get(name) || 0) / (after.seconds - before.seconds);
-  return {
-    seconds: after.seconds,
-    gets: rate('get'),
-    puts: rate('put'),
-    scans: rate('scan'),
-    failed: rate('failed'),
-    'get p50': percentile(sums, 'get', 0.5),
-    'get p99': percentile(sums, 'get', 0.99),
-    'put p50': percentile(sums, 'put', 0.5),
-    'put p99': percentile(sums, 'put', 0.99),
-  };
+  /** @type {Point} */
+  const point = { since: before.seconds, seconds: after.seconds };
+  for (const { name } of RATES) point[name] = (sums.get(name) || 0) / (after.seconds - before.seconds);
+  for (const kind of KINDS) {
+    point[`${kind} p50`] = percentile(sums, kind, 0.5);
+    point[`${kind} p99`] = percentile(sums, kind, 0.99);
+  }
+  return point;
 }
 
 /**
@@ -103,17 +102,19 @@ function roundedUp(value) {
 function drawChart(id, all, least, format) {
   const [left, top, bottom] = [52, 8, 112];
   const width = Math.max(byId(id).clientWidth, 200);
-  const last = points[points.length - 1] || {};
+  const now = latest ? latest.seconds : 0;
+  const last = points.find((point) => point.seconds === now) || {};
   const most = roundedUp(Math.max(least, ...points.flatMap((point) => all.map(({ name }) => point[name] || 0))));
   /** @type {(value: number) => number} */
   const y = (value) => bottom - (value / most) * (bottom - top);
   /** @type {(name: string) => string} */
   const line = (name) => points.map((point, i) => {
     if (Number.isNaN(point[name])) return '';
-    const x = width - 2 - ((last.seconds - point.seconds) / SPAN_SECONDS) * (width - 2 - left);
+    const x = width - 2 - ((now - point.seconds) / SPAN_SECONDS) * (width - 2 - left);
     const at = `${x.toFixed(1)} ${y(point[name]).toFixed(1)}`;
+    const hasNeighbour = i > 0 && points[i - 1].seconds === point.since && !Number.isNaN(points[i - 1][name]);
     // A value without a neighbour is drawn as a short stroke.
-    return i === 0 || Number.isNaN(points[i - 1][name]) ? `M${at}h-2h2` : `L${at}`;
+    return hasNeighbour ? `L${at}` : `M${at}h-2h2`;
   }).join('');
   const picture = svg('svg', { class: 'chart', width, height: bottom + 18, 'aria-hidden': 'true' },
     ...[0, most / 2, most].flatMap((value) => [
@@ -134,14 +135,18 @@ function draw() {
   drawChart('latency', LATENCIES, 1000, timeText);
 }
 
-/** @param {Status} status */
-export function showCharts(status) {
-  if (previous && (status.cluster !== previous.cluster || status.seconds < previous.seconds)) {
+/**
+ * @param {Status} status
+ * @param {boolean} followsFailure Whether the previous request for a status failed. The charts then have a gap.
+ */
+export function showCharts(status, followsFailure) {
+  if (!latest || status.cluster !== latest.cluster || status.seconds < latest.seconds) {
     points = [];
-  } else if (previous && status.seconds > previous.seconds) {
-    points = [...points, pointOf(previous, status)].filter((point) => status.seconds - point.seconds <= SPAN_SECONDS);
+  } else if (!followsFailure && status.seconds > latest.seconds && status.seconds - latest.seconds <= POINT_SECONDS_MAX) {
+    points.push(pointOf(latest, status));
   }
-  previous = status;
+  points = points.filter((point) => status.seconds - point.seconds <= SPAN_SECONDS);
+  latest = status;
   draw();
 }
 

@@ -1,5 +1,6 @@
-// The tables of members and of keyspaces.
-import { ageText, byId, countText, html, rateText, sizeText, stateLabel, timeText, update } from './elements.js';
+// The tables of members, keyspaces and traffic.
+import { keyText, keyView, parseKey, utf8 } from './bytes.js';
+import { ageText, byId, countText, html, percentText, rateText, sizeText, stateLabel, timeText, update } from './elements.js';
 import { isDown, swatch } from './ring.js';
 
 /** @typedef {import('./types.js').Status} Status */
@@ -30,13 +31,13 @@ function table(columns, rows) {
  * @param {string} title
  * @param {string} help
  * @param {(row: Row) => number | null | undefined} value
- * @param {(value: number) => string} format
+ * @param {(value: number, row: Row) => string} format
  * @returns {Column<Row>}
  */
 function numbers(title, help, value, format = countText) {
-  /** @type {(number: unknown) => string} */
-  const text = (number) => (typeof number === 'number' ? format(number) : '–');
-  return { title, help, isNumber: true, cell: (row) => text(value(row)) };
+  /** @type {(number: unknown, row: Row) => string} */
+  const text = (number, row) => (typeof number === 'number' ? format(number, row) : '–');
+  return { title, help, isNumber: true, cell: (row) => text(value(row), row) };
 }
 
 /**
@@ -86,20 +87,37 @@ export function showMembers(status) {
   update(byId('members'), [table(columns, status.members)]);
 }
 
+/** @type {(keyspace: Keyspace) => string} */
+const kindOf = ({ kind, strict, lww, group_by: separator }) =>
+  [kind, strict && 'strict', lww && 'lww', separator && `groups by ${keyText(utf8(separator))}`].filter(Boolean).join(', ');
+
+/**
+ * Lists the settings that make a keyspace refuse requests or lose values.
+ * @type {(keyspace: Keyspace) => Node}
+ */
+function limitsOf(keyspace) {
+  const { bytes_max: limit, limit_used_ratio: used = 0, ttl_seconds: ttl } = keyspace;
+  /** @type {(Node | string)[]} */
+  const limits = [];
+  if (keyspace.read_only) limits.push('read-only');
+  if (limit) limits.push(used >= 1 ? stateLabel('degraded', `full at ${sizeText(limit)}`) : `${percentText(used)} of ${sizeText(limit)}`);
+  if (ttl) limits.push(`ttl ${ageText(ttl)}`);
+  if (keyspace.protected) limits.push('protected');
+  return html('div', {}, ...limits.map((each) => html('div', {}, each)));
+}
+
 /** @param {Status} status */
 export function showKeyspaces(status) {
+  /** @type {(format: (value: number) => string) => (value: number, row: Keyspace) => string} */
+  const marked = (format) => (value, row) => `${row.is_estimate ? '≈ ' : ''}${format(value)}`;
   /** @type {Column<Keyspace>[]} */
   const columns = [
     { title: 'Name', cell: (row) => row.name },
-    {
-      title: 'Kind',
-      cell: (row) => [row.kind, row.strict && 'strict', row.lww && 'lww', row.group_by && `groups by ${row.group_by}`]
-        .filter(Boolean).join(', '),
-    },
-
+    { title: 'Kind', cell: kindOf },
     { title: 'N/R/W', cell: (row) => `${row.n}/${row.r}/${row.w}` },
-    numbers('Keys', 'Keys that have a value', (row) => row.keys),
-    numbers('Size', 'Keys and values', (row) => row.bytes, sizeText),
+    numbers('Keys', 'Keys that have a value', (row) => row.keys, marked(countText)),
+    numbers('Size', 'Keys and values', (row) => row.bytes, marked(sizeText)),
+    { title: 'Limits', help: 'A size limit shows the use at the member that is nearest to its share', cell: limitsOf },
   ];
   update(byId('keyspaces'), [table(columns, status.keyspaces)]);
 }
@@ -114,9 +132,11 @@ export function showTraffic(status) {
   /** @type {(id: string, columns: Column<Traffic>[], rows: Traffic[]) => void} */
   const show = (id, columns, rows) => update(byId(id), [rows.length > 0 ? table(columns, rows) : html('p', {}, 'None.')]);
   const client = text('Client', 'client');
-  const subject = [client, text('Kind', 'kind'), text('Keyspace', 'keyspace'), text('Key', 'key')];
+  const subject = [client, text('Kind', 'kind'), text('Keyspace', 'keyspace')];
+  // The gateway's notation leaves spaces and invisible characters as they are.
+  if (status.reads_keys !== false) subject.push({ title: 'Key', cell: (row) => (row.key ? keyView(parseKey(String(row.key))) : '–') });
   const load = [
-    number('Load', 'Its share of the estimated work', 'load', (share) => `${Math.round(100 * share)} %`),
+    number('Load', 'Its share of the estimated work', 'load', percentText),
     number('Requests/s', 'Including refused ones', 'requests_per_second', rateText),
   ];
   show('clients', [
@@ -128,7 +148,7 @@ export function showTraffic(status) {
     number('Refused/s', 'Requests that were answered with busy', 'refused_per_second', rateText),
   ], status.clients);
   show('hot-keys', [...subject, ...load, number('Bytes/s', 'Sent and received', 'bytes_per_second', sizeText)],
-    status.hot_keys.slice(0, 10));
+    (status.hot_keys || []).slice(0, 10));
   show('slow-requests', [
     ...subject,
     text('Answer', 'answer'),

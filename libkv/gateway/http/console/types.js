@@ -23,6 +23,8 @@
  * @property {?Record<string, Record<string, number>>} [outcomes] Requests by kind and outcome.
  * @property {?Buckets} [get_us_counts]
  * @property {?Buckets} [put_us_counts]
+ * @property {?Buckets} [scan_us_counts]
+ * @property {?Buckets} [transaction_us_counts]
  */
 
 /** @typedef {[number, number][]} Buckets Upper edges in microseconds, each with its count. */
@@ -38,9 +40,14 @@
  * @property {boolean} strict
  * @property {boolean} lww
  * @property {string} [group_by]
-
+ * @property {number} ttl_seconds
+ * @property {boolean} [read_only]
+ * @property {boolean} [protected]
+ * @property {number} [bytes_max]
+ * @property {number} [limit_used_ratio] From 1 on, a member refuses writes that add data.
  * @property {number} [keys] Missing until it has been counted.
  * @property {number} [bytes]
+ * @property {boolean} [is_estimate] Whether `keys` and `bytes` are estimates.
  */
 
 /**
@@ -52,12 +59,23 @@
 /** @typedef {Record<string, string | number | null>} Traffic A row of `kv-top --json` with --clients, --keys or --slow. */
 
 /**
+ * @typedef {object} Finding
+ * @property {string} code Such as `member-down`.
+ * @property {'failing' | 'degraded' | 'notice'} severity
+ * @property {number[]} members
+ * @property {string} dc
+ * @property {string} evidence
+ * @property {string} cure A sentence or a command.
+ */
+
+/**
  * @typedef {object} Status
  * @property {number} seconds When the survey was made, by the gateway's monotonic clock.
  * @property {'healthy' | 'degraded' | 'failing'} health
  * @property {string} verdict
  * @property {string} next
- * @property {string[]} troubles
+ * @property {?Finding[]} findings
+ * @property {string[]} troubles They are shown only if there is no list of findings.
  * @property {string[]} disagreements
  * @property {string} cluster
  * @property {string} version
@@ -67,7 +85,8 @@
  * @property {Keyspace[]} keyspaces
  * @property {Placement[]} placements
  * @property {Traffic[]} clients
- * @property {Traffic[]} hot_keys
+ * @property {boolean} [reads_keys] False if the gateway's role may not read keys or values.
+ * @property {?Traffic[]} hot_keys
  * @property {Traffic[]} slow_requests
  */
 
