@@ -2,20 +2,26 @@
 
 usage: browser.py URL SCENARIO [ARGUMENT…]
 
-`picture FILE WIDTH light|dark SECONDS` saves a screenshot after the page has been open so long. The
-other scenarios are tests, and need the shell of `kv-cluster env`.
+Every scenario needs the shell of `kv-cluster env`. `picture FILE WIDTH light|dark SECONDS` fills a new
+cluster, puts it under load for so long, and saves a screenshot of the page down to the keyspaces. The other
+scenarios are tests.
 """
 
+import base64
+import contextlib
+import json
 import os
+import re
 import shutil
 import subprocess
 import sys
-import time
 
 from selenium import webdriver
+from selenium.common.exceptions import StaleElementReferenceException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
-from selenium.webdriver.support.ui import WebDriverWait
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.ui import Select, WebDriverWait
 
 MARKUP = "<script>document.title='run'</script><img src=x onerror=\"document.title='run'\">"
 
@@ -36,13 +42,85 @@ def run(*command):
     subprocess.run(command, check=True)
 
 
+@contextlib.contextmanager
+def running(*command):
+    with subprocess.Popen(command) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def store(records, *options):
+    lines = [json.dumps({"key_b64": base64.b64encode(key).decode(),
+                         "value_b64": base64.b64encode(value).decode()}) for key, value in records.items()]
+    subprocess.run(["kv-put", "--jsonl", *options], input="\n".join(lines) + "\n", text=True, check=True)
+
+
+def find(selector):
+    return browser.find_elements(By.CSS_SELECTOR, selector)
+
+
 def text_of(name):
     return browser.find_element(By.ID, name).text
 
 
+def await_true(condition, fault, seconds=20):
+    wait = WebDriverWait(browser, seconds, 0.1, [StaleElementReferenceException])
+    return wait.until(lambda _: condition(), fault)
+
+
 def await_text(name, wanted, seconds=20):
-    WebDriverWait(browser, seconds, 0.1).until(lambda _: wanted in text_of(name),
-                                               f"#{name} does not show {wanted!r}")
+    await_true(lambda: wanted in text_of(name), f"#{name} does not show {wanted!r}", seconds)
+
+
+def await_title(wanted):
+    await_true(lambda: browser.title == wanted, f"the title is not {wanted!r}")
+
+
+def legend_of(chart):
+    """Returns the number of each series that has one."""
+    pairs = re.findall(r"([a-z]+(?: p\d\d)?) ([\d.]+)", " ".join(text_of(chart).split()))
+    return {name: float(number) for name, number in pairs}
+
+
+def keyspace_selector():
+    return Select(browser.find_element(By.ID, "lookup-keyspace"))
+
+
+def choose_keyspace(name):
+    await_text("lookup-keyspace", name)
+    keyspace_selector().select_by_value(name)
+
+
+def list_keys():
+    browser.find_element(By.ID, "list").click()
+    return await_true(lambda: find("#listed li button"), "no keys are listed")
+
+
+def look_up(key):
+    """Returns the lines between the heading and the replicas."""
+    submit("lookup-key", key)
+    await_text("found", "Replicas")
+    return text_of("found").split("\nReplicas")[0].split("\n")[1:]
+
+
+def edit_status(statements):
+    """Makes the page run these statements on each `status` that it receives from now on."""
+    browser.execute_script("""
+        window.realFetch = window.realFetch || window.fetch;
+        window.fetch = async (path, options) => {
+          const response = await window.realFetch(path, options);
+          if (path !== 'console/status' || !response.ok) return response;
+          const status = await response.json();
+          %s;
+          return new Response(JSON.stringify(status));
+        };""" % statements)
+
+
+def await_no_sideways_scrolling(width):
+    await_true(lambda: browser.execute_script("return document.documentElement.scrollWidth") <= width,
+               "the page is wider than the screen")
 
 
 def submit(name, text):
@@ -76,29 +154,24 @@ def shows_a_cluster():
     problems = [entry for entry in browser.get_log("browser") if entry["level"] == "SEVERE"]
     assert not problems, problems
 
-    def charts_a_get(_):
-        run("kv-scan", "--count")
-        subprocess.run(["kv-get", "missing"], capture_output=True)
-        return "gets 0" not in text_of("rates") and "get p50 –" not in text_of("latency")
-    WebDriverWait(browser, 20, 0.1).until(charts_a_get)
-
     set_screen(360, 640, "dark")
-    WebDriverWait(browser, 5).until(
-        lambda _: browser.execute_script("return document.documentElement.scrollWidth") <= 360)
+    await_no_sideways_scrolling(360)
 
     run("kv-cluster", "kill", "2")
-    await_text("verdict", "member 2 on h2 is ", seconds=5)
+    await_text("verdict", "member 2", seconds=5)
+    await_text("members", "✕ down")
     await_text("verdict", "Next step: kv-cluster start 2")
     await_text("ring", "Hatched: 4 replicas")
 
     run("kv-cluster", "pause", "http")
     await_text("stale", "This page is stale")
     run("kv-cluster", "resume", "http")
-    WebDriverWait(browser, 20, 0.1).until(lambda _: text_of("stale") == "")
+    await_true(lambda: text_of("stale") == "", "the page stays stale")
 
     run("kv-cluster", "kill", "1")
     run("kv-cluster", "kill", "3")
     await_text("verdict", "Failing no coordinator answered")
+    await_title("kv: failing")
 
 
 def works_behind_a_proxy(version):
@@ -112,7 +185,7 @@ def works_behind_a_proxy(version):
     browser.find_element(By.ID, "list").click()
     await_text("listed", "user:100")
     browser.find_element(By.CSS_SELECTOR, "#listed > button").click()
-    await_text("listed", "user:\ufffd")
+    await_text("listed", r"user:\xff")
     browser.find_element(By.CSS_SELECTOR, "#listed li button").click()
     await_text("found", "binary key")
     run("kv-cluster", "kill", "http")
@@ -130,14 +203,226 @@ def asks_for_the_token(token):
     assert text_of("sign-in") == ""
 
 
+def claims_nothing_without_the_token(token):
+    await_text("sign-in", "This gateway needs its token")
+    submit("token", token)
+    await_title("kv: healthy")
+    with open("token", "w") as file:
+        file.write("second\n")
+    run("kv-cluster", "restart", "http")
+    await_text("sign-in", "That token is wrong.")
+    await_title("kv: sign in")
+    assert text_of("identity") == text_of("verdict") == ""
+
+
+def blames_no_token_for_a_gateway_that_is_down(token):
+    await_text("sign-in", "This gateway needs its token")
+    for stop, why, start in [("stop", "does not answer", "start"), ("pause", "is slow to answer", "resume")]:
+        submit("token", "wrong")
+        await_text("sign-in", "That token is wrong.")
+        run("kv-cluster", stop, "http")
+        submit("token", token)
+        await_text("stale", "The gateway " + why)
+        assert "wrong" not in text_of("sign-in")
+        run("kv-cluster", start, "http")
+        await_text("verdict", "Healthy")
+        browser.execute_script("sessionStorage.clear()")
+        await_text("sign-in", "This gateway needs its token")
+
+
+def shows_binary_values_in_hexadecimal():
+    binary = [b"\0\0\0*", bytes(16), b"\xff\xfe", b"a\x1b[0m", b"a\x7f", b"a\rb", "a\x85".encode(), b"\n",
+              b"  ", "\u200b".encode()]
+    texts = {b"lines": "größe\r\n\t1\n".encode(), b"empty": b"", b"long": ("a" + "é" * 3000).encode()}
+    store({**{b"%d" % i: value for i, value in enumerate(binary)}, **texts})
+    choose_keyspace(os.environ["KV_KEYSPACE"])
+    for i, value in enumerate(binary):
+        shown = look_up(str(i))
+        assert shown[0] == value.hex(" ") and shown[1].endswith(", in hexadecimal"), (value, shown)
+    shown = look_up("lines")
+    assert (shown[0], shown[-1]) == ("größe", "12 bytes"), shown
+    assert look_up("empty") == ["The value is empty."]
+    assert look_up("long") == ["a" + "é" * 2047, "6,001 bytes; the first 4,096 bytes are shown"]
+
+
+def tells_keys_apart():
+    keys = {b"a b": "a b", b"a  b": r"a\x20\x20b", b"a b ": r"a b\x20", b" a b": r"\x20a b",
+            b"a\tb": r"a\x09b", b"a\nb": r"a\x0ab", b"a\xfe": r"a\xfe", b"a\xff": r"a\xff",
+            rb"a\xff": r"a\\xff", "a\xa0b".encode(): r"a\xc2\xa0b", "a\u202eb".encode(): r"a\xe2\x80\xaeb",
+            "\ufeffa".encode(): r"\xef\xbb\xbfa", "\xe9".encode(): "\xe9", "e\u0301".encode(): r"e\xcc\x81"}
+    store({key: key.hex().encode() for key in keys})
+    choose_keyspace(os.environ["KV_KEYSPACE"])
+    rows = [row.text for row in list_keys()]
+    assert rows == [keys[key] for key in sorted(keys)], rows
+    for key, row in keys.items():
+        assert look_up(row)[0] == key.hex(), row
+        assert f"Value of {row} in" in text_of("found")
+
+    def is_hot():
+        run("kv-get", "a b ")
+        return r"a b\x20" in text_of("hot-keys")
+    await_true(is_hot, "the table of hot keys hides a trailing space")
+
+
+def charts_every_kind_of_request(cp):
+    bench = ["kv-bench", "--keyspace", cp, "--records", "20", "--value-bytes", "10", "--workload"]
+    run(*bench, "load")
+    for kind, workload in [("transaction", "transfer"), ("get", "get"), ("put", "put"), ("scan", "e")]:
+        with running(*bench, workload, "--rate", "20", "--seconds", "600"):
+            await_true(lambda: legend_of("rates").get(kind + "s") and legend_of("latency").get(kind + " p99"),
+                       f"the charts show no {kind}s")
+
+
+def shows_refused_writes(ap, cp):
+    def is_rejected(keyspace):
+        put = subprocess.run(["kv-put", "--keyspace", keyspace, os.urandom(8).hex(), 2000 * "v"])
+        rates = legend_of("rates")
+        return put.returncode == 7 and rates.get("rejected") and rates["puts"] == 0
+
+    run("kv-keyspace", "alter", ap, "--read-only")
+    await_true(lambda: is_rejected(ap), "puts into a read-only keyspace are not shown as rejected")
+    assert re.search(ap + r" ap .*\sread-only", text_of("keyspaces"))
+    run("kv-keyspace", "alter", cp, "--bytes-max", "4KiB")
+    await_text("keyspaces", "0 % of 4 KiB")
+    await_true(lambda: legend_of("rates").get("rejected") == 0, "an idle cluster rejects requests")
+    await_true(lambda: is_rejected(cp), "puts into a full keyspace are not shown as rejected")
+    await_text("keyspaces", "full at 4 KiB")
+
+
+def keeps_the_chosen_keyspace(earlier, chosen):
+    choose_keyspace(chosen)
+    run("kv-keyspace", "drop", "--yes", earlier)
+    await_true(lambda: earlier not in text_of("lookup-keyspace").split(), "a dropped keyspace is on offer")
+    assert keyspace_selector().first_selected_option.text == chosen
+    run("kv-keyspace", "drop", "--yes", chosen)
+    await_true(lambda: keyspace_selector().first_selected_option.text == chosen + " (dropped)",
+               "the selector has left the dropped keyspace")
+
+
+def names_the_keyspace_of_a_result(first, second):
+    for keyspace in first, second:
+        run("kv-put", "--keyspace", keyspace, "k", "value of " + keyspace)
+    choose_keyspace(first)
+    row, = list_keys()
+    choose_keyspace(second)
+    row.click()
+    await_text("found", f"Value of k in {first}\nvalue of {first}\n")
+    assert text_of("listed") == f"Keys in {first}\nk"
+
+
+def leaves_gaps_in_the_charts():
+    def line():
+        """Returns the path's commands: M begins a stroke, and L continues one."""
+        return "".join(re.findall("[ML]", find("#rates .chart .get")[0].get_attribute("d")))
+
+    await_text("rates", "gets")
+    await_true(lambda: line().endswith("L"), "the chart has no line")
+    for stop, start in [("stop", "start"), ("pause", "resume")]:
+        run("kv-cluster", stop, "http")
+        await_text("stale", "This page is stale")
+        before = line()
+        run("kv-bench", "--workload", "load", "--records", "200", "--value-bytes", "10")
+        run("kv-cluster", start, "http")
+        await_true(lambda: line()[len(before):].endswith("LL"), "the line does not go on")
+        assert "M" in line()[len(before):], f"the line crosses the time of a {stop}"
+
+
+def rounds_rates():
+    edit_status("""status.clients = [{client: 'app', load: 1 / 3, requests_per_second: 0.1 + 0.2,
+        bytes_in_per_second: 15.799999999999999, bytes_out_per_second: 1022.6, delayed_per_second: 1234.5678,
+        refused_per_second: 2 / 3}]""")
+    await_text("clients", "app 33 % 0.3 15.8 B 1,023 B 1.23k 0.667")
+
+
+def fits_a_narrow_screen():
+    keyspace, key = os.environ["KV_KEYSPACE"].ljust(64, "w"), 70 * "k"
+    run("kv-keyspace", "create", keyspace)
+    run("kv-put", "--keyspace", keyspace, key, 200 * "v")
+    set_screen(390, 800, "light")
+    choose_keyspace(keyspace)
+    look_up(key)
+    list_keys()
+    await_no_sideways_scrolling(390)
+
+
+def marks_estimates():
+    store({b"%03d" % i: b"v" for i in range(400)})
+    exact = "default ap 3/2/2 400 1.56 KiB"
+    await_text("keyspaces", exact)
+    run("kv-cluster", "stop", "2")
+    await_true(lambda: re.search(r"default ap 3/2/2 ≈ \d+ ≈ ", text_of("keyspaces")), "no estimate is marked")
+    run("kv-cluster", "start", "2")
+    await_text("keyspaces", exact)
+
+
+def keeps_the_focus():
+    def press_enter():
+        browser.switch_to.active_element.send_keys(Keys.ENTER)
+
+    await_text("ring", "partitions")
+    browser.execute_script("document.querySelector('#ring button').focus()")
+    button = browser.switch_to.active_element
+    for is_pressed in "true", "false":
+        press_enter()
+        assert browser.switch_to.active_element == button, "the ring's button has lost the focus"
+        assert button.get_attribute("aria-pressed") == is_pressed
+    # Another ring appears above the buttons, and another button before this one.
+    edit_status("""status.placements.push({...status.placements[0], placement: 99});
+        status.members.unshift({...status.members[0], member: 99})""")
+    await_text("ring", "99")
+    assert browser.switch_to.active_element == button and button.text == "1"
+
+    store({b"%03d" % i: b"v" for i in range(101)})
+    choose_keyspace(os.environ["KV_KEYSPACE"])
+    list_keys()
+    find("#listed > button")[0].send_keys(Keys.ENTER)
+    await_true(lambda: len(find("#listed li")) == 1, "the next page does not come")
+    assert browser.switch_to.active_element.get_attribute("id") == "listed"
+
+
+def shows_findings():
+    edit_status("""status.troubles = ['a trouble']; status.findings = [
+        {code: 'member-down', severity: 'degraded', members: [2], dc: '', evidence: 'member 2 is silent',
+         cure: 'kv-cluster start 2'},
+        {code: 'upgrade', severity: 'notice', members: [], dc: 'dc1', evidence: '<b>two</b>', cure: ''}]""")
+    await_text("verdict", "▲ degraded member-down: member 2 is silent\nCure: kv-cluster start 2\n"
+                          "● notice upgrade: <b>two</b>")
+    assert "a trouble" not in text_of("verdict") and text_of("verdict").count("Cure") == 1
+
+
+def hides_keys_from_a_monitor():
+    parts = ["Look up a key", "List keys", "Hottest keys", "Keyspace Key Answer", "secret"]
+    slow = """status.slow_requests = [{client: 'app', kind: 'get', keyspace: 'default', key: 'secret',
+        answer: 'ok', waited_for: 'replicas', took_us: 2e5, age_us: 1e6}];"""
+    edit_status(slow)
+    await_true(lambda: all(part in text_of("cluster") for part in parts), "a reader sees no keys")
+    edit_status(slow + "status.reads_keys = false; delete status.hot_keys")
+    await_text("slow-requests", "app get default ok replicas 200 ms")
+    assert not [part for part in parts if part in text_of("cluster")]
+    assert text_of("stale") == ""
+
+
 def picture(file, width, theme, seconds):
+    bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
+    accounts = ["--keyspace", "accounts", "--records", "500"]
+    run("kv-keyspace", "create", "accounts", "--kind", "cp", "--bytes-max", "1MiB")
+    run("kv-put", "cart:7", '{"bread":2,"milk":1}')
+    run(*bench, "load")
+    run(*bench, "load", *accounts)
+    run("kv-wait", "--settled")
     set_screen(int(width), 600, theme)
-    await_text("verdict", "partitions")
-    time.sleep(float(seconds))
-    submit("lookup-key", "cart:7")
-    await_text("found", "Replicas")
-    set_screen(int(width), browser.execute_script("return document.documentElement.scrollHeight"), theme)
-    browser.save_screenshot(file)
+    browser.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
+    browser.refresh()
+    with running(*bench, "transfer", *accounts, "--rate", "5", "--seconds", "3600"), \
+            running(*bench, "b", "--rate", "100", "--seconds", "3600"):
+        # The load outlasts this run, so that the picture's last point is not idle.
+        run(*bench, "c", "--rate", "10", "--seconds", seconds)
+        look_up("cart:7")
+        await_text("verdict", "Healthy", seconds=120)
+        card = browser.find_element(By.ID, "keyspaces-card").rect
+        set_screen(int(width), int(card["y"] + card["height"]) + 10, theme)
+        browser.execute_script("scrollTo(0, 0)")
+        browser.save_screenshot(file)
 
 
 with start_browser() as browser:
