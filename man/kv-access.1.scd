@@ -52,8 +52,10 @@ _ROLE_ is one of
 
 [[ *Role*
 :[ *May*
+|  monitor
+:  see the status, metrics and settings of the cluster, but no key or value
 |  read
-:  get, scan and watch; see the state of the cluster
+:  also get, scan and watch
 |  write
 :  also put and delete
 |  admin
@@ -61,14 +63,17 @@ _ROLE_ is one of
 
 *kv-member add*, *replace* and *endpoint* need the cluster's key; the role _admin_ is not enough.
 
+The role _monitor_ is refused until all members have been seen to run a release that has it. While a client has that role, a member
+of an older release cannot join (_/usr/share/doc/kv/upgrading.md_).
+
 # OPTIONS
 
 *--role* _ROLE_
 	What the client may do; the default of *add* is _read_.
 
 *--keyspace-only* _KEYSPACE_
-	Limit the client to this keyspace. The option may be repeated. By default, a new client may use all. An _admin_ cannot be
-	limited.
+	Limit the client to this keyspace. The option may be repeated. By default, a new client may use all. An _admin_ or
+	a _monitor_ cannot be limited.
 
 *--all-keyspaces*
 	With *alter*, let the client use all keyspaces.

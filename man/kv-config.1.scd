@@ -19,8 +19,13 @@ daemon or gateway would use, name its file in *KV_CONFIG*.
 
 # OPTIONS
 
+*--member* _M_
+	Ask member _M_ for the settings with which its daemons were started, whatever its file says now. A fourth column names the
+	daemons that have this value from this source, so a setting has several lines if they differ. Each daemon reports the settings
+	at the top of the file, and those of its own section. Unset settings and secrets are left out. The role _monitor_ is enough.
+
 *--json*
-	Print JSON Lines with each setting's _name_ and, if it is set, _value_ and _from_.
+	Print JSON Lines with each setting's _name_ and, if it is set, _value_ and _from_. *--member* adds the array _daemons_.
 
 ; include keyspace
 
@@ -39,6 +44,13 @@ daemon or gateway would use, name its file in *KV_CONFIG*.
 
 *2*
 	The usage is wrong, or a setting is unknown or malformed. For an error in the file, the message names the line.
+	With *--member* also: there is no such member, or its release is too old to report its settings.
+
+*3*
+	With *--member*: no coordinator answered, or the member or one of its daemons did not. The settings of its other daemons are
+	still printed.
+
+; include exit-denied
 
 *8*
 	The file cannot be read, or stdout cannot be written.
@@ -50,8 +62,10 @@ $ kv-config client.timeout
 client.timeout	5s	default
 $ KV_TIMEOUT=250ms kv-config client.timeout
 client.timeout	250ms	KV_TIMEOUT
+$ kv-config --member 2 value_bytes_max
+value_bytes_max	1MiB	default	kv-node,kv-gossip,kv-coordinator,kv-repair
 ```
 
 # SEE ALSO
 
-*kv*(7), *kv.toml*(5)
+*kv*(7), *kv.toml*(5), *kv-status*(1)

@@ -17,8 +17,8 @@ _/usr/share/doc/kv/applications.md_ has the set-up, examples, and an nginx confi
 # SETTINGS
 
 kv-http reads the sections _[client]_ and _[http]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints;
-that client's role and keyspaces apply to all users of the gateway. By default it listens on 127.0.0.1:7080, without TLS or a
-token.
+that client's role and keyspaces apply to all users of the gateway. By default it listens on 127.0.0.1:7080, without TLS.
+With a client's key, it serves data over TCP only if it has a token or admits all local users; see *ACCESS*.
 
 # ROUTES
 
@@ -48,7 +48,7 @@ token.
 :  scans or watches a range of keys
 |  GET
 :  /health
-:  says whether the cluster serves
+:  says whether the cluster serves this data centre
 |  GET
 :  /metrics
 :  returns the metrics
@@ -206,6 +206,10 @@ every reconnection as a _reset_.
 _/health_ returns the line of *kv-status --check*, with status 200 if the cluster is _healthy_ or _degraded_, and 503 if it is
 _failing_. If the request lacks a required token, the body is only that one word.
 
+It answers for the gateway's own data centre, so requests that fail only in another one make it _degraded_. The gateway's data
+centre is that of the first coordinator in _client.endpoint_ that answers; *kv-access add --dc* puts the right ones first. The
+metrics and the console judge all data centres.
+
 If a survey of the members takes over 0.7 seconds, as it does until a failure has been noticed, _/health_ returns the previous
 result, with its age in _Age_. A probe may thus see a failure one interval late. It waits only if there is no result from the
 last 70 seconds. If all members freeze at once, the status becomes 503 about two seconds after _client.timeout_.
@@ -213,7 +217,7 @@ last 70 seconds. If all members freeze at once, the status becomes 503 about two
 _/metrics_ returns the cluster's metrics, as *kv-metrics*(1) does, and the gateway's own. If no coordinator answers, the status
 is still 200, and _kv\_cluster\_reachable_ is 0.
 
-These routes and the console need only the role _read_. They share one survey, which is reused for 0.8 seconds.
+These routes and the console need only the role _monitor_. They share one survey, which is reused for 0.8 seconds.
 
 # THE CONSOLE
 
@@ -234,7 +238,7 @@ member is down. "Limits" shows whether the keyspace is read-only or protected, i
 
 "List keys" shows the keys with a prefix. "Look up a key" shows the first 4 KiB of a value and, if the gateway's client has the
 role _admin_, its replicas as *kv-explain*(1) does. A value is shown in hexadecimal if it is not UTF-8, is blank, or has control
-characters other than tabs and line ends. If the gateway's client has the role _monitor_, the console shows no keys or values.
+characters other than tabs and line ends. The console shows no keys or values if the gateway serves none, as with the role _monitor_.
 
 In a key, the console writes a backslash as _\\\\_, and a byte as _\\xNN_ if it is invisible or not text, or is a leading, trailing
 or repeated space. The field for a key or prefix reads the same notation.
@@ -244,6 +248,12 @@ or repeated space. The field for a key or prefix reads the same notation.
 *Token*
 	If _http.token\_file_ is set, a request needs the header _Authorization: Bearer TOKEN_. Only _/health_, the console's static
 	files and CORS preflight requests are exempt.
+
+*Local users*
+	With a client's key and a TCP endpoint, even on the loopback, kv-http needs a token or _http.allow\_local\_users_, which admits
+	every user of the host. Without either, it starts only if its client has the role _monitor_, or if no coordinator answers within
+	_client.timeout_ or five seconds, whichever is less. In the second case it logs _serves\_only\_status_. In both, it serves
+	_/health_, _/metrics_ and the console, and answers requests for keys with 403 until it is restarted, whatever the role becomes.
 
 *TLS*
 	With _http.certificate\_file_, all endpoints need TLS 1.2 or newer. kv-http listens beyond the loopback only with TLS and a
@@ -282,7 +292,7 @@ An error's body is a line of text with the reason.
 
 *403*
 	The _Host_ or _Origin_ is not allowed, the gateway's client lacks the role or the keyspace (*kv-access*(1)), or the keyspace is
-	read-only.
+	read-only. Or the gateway serves no keys (*ACCESS*).
 
 *404*
 	The key has no value, or the path is not a route.
@@ -367,6 +377,11 @@ client was disconnected, at most once a second.
 *--listen* _LIST_
 	Where to listen: _tcp://HOST:PORT_ or _ipc://PATH_, separated by commas. Overrides _http.listen_.
 
+*--check*
+	Check the settings, the files that they name and the rule on local users, and exit 0 without listening. It does not try the
+	endpoints, or check that one beyond the loopback has TLS and a token. If kv-http would need the role _monitor_ to start, the check
+	fails unless a coordinator confirms that role.
+
 ; include config
 
 ; include daemon-options
@@ -380,7 +395,8 @@ client was disconnected, at most once a second.
 
 *2*
 	The usage or a setting is wrong. The file of the token, the certificate or its key cannot be read or is invalid. An endpoint
-	is in use, or it is beyond the loopback without a token and TLS.
+	is in use, or it is beyond the loopback without a token and TLS. The gateway would give all local users its client's key,
+	although _http.allow\_local\_users_ is not set.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
@@ -395,7 +411,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
+*KV_ALLOW_LOCAL_USERS*, *KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*

@@ -33,7 +33,8 @@ starts with the keyspace *default*.
 	Removes the keyspace with all its keys. A new keyspace of the same name is empty.
 
 *list*, *show*
-	Print a row for each keyspace, or for one. *create* and *alter* also print the row. The columns TTL, LWW, PLACEMENT, GROUP-BY
+	Print a row for each keyspace, or for one. *create* and *alter* also print the row. CREATED-EPOCH is the epoch of the
+	cluster map in which the keyspace was created. The columns TTL, LWW, PLACEMENT, GROUP-BY
 	(the separator, in quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear only if a keyspace has that
 	setting; every cp keyspace has TRANSACTIONS.
 	*show* adds USED for a size limit, and warns on stderr if a member that is down blocks purges.

@@ -10,7 +10,7 @@ kv-metrics - print the metrics of the cluster for Prometheus
 
 # DESCRIPTION
 
-kv-metrics asks all members, and prints the whole cluster's metrics in Prometheus's text format. It needs the role _read_.
+kv-metrics asks all members, and prints the whole cluster's metrics in Prometheus's text format. It needs the role _monitor_.
 _/usr/share/doc/kv/metrics.md_ describes every metric. Released names do not change.
 
 The first run may lack the sizes of some keyspaces, which are counted only on demand.

@@ -524,8 +524,8 @@ record     [2, kind, context, siblings, ballot, intent]
  5 Told         id u64, answer, detail text, report report
 ```
 
-_arguments_ is nil or a map. Any report may gain fields, and an unknown verb is answered _invalid_. These verbs need the role
-_read_:
+_arguments_ is nil or a map. Any report may gain fields, and an unknown verb is answered _invalid_. Every role may use these
+verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoutes*.
 
 *cluster*
 	Returns cluster, epoch, partitions, reason, asked\_member, voters, keyspaces and members. Each member has member, liveness,
@@ -549,15 +549,19 @@ _read_:
 	are the targets, and _now_ has the current values.
 
 *status*
-	Returns member, epoch, gossip\_lost, and a map of counters for each of coordinator, node, gossip and repair. Besides the
-	counters, a daemon may report these fields:
+	Returns member, epoch, gossip\_lost, and a map of counters for each of coordinator, node, gossip and repair.
+	_settings\_differ_ describes where the member's kv.toml differs from the cluster map, and _changed\_labels_ has the file's values
+	of such labels, as in "dc=dc2 host=h3". Besides the counters, a daemon may report these fields:
 
 	- Any daemon: _displaced_ (the reason), _has\_clone_, _misrouted_ (meant, answered), _misaddressed_ (meant, sender),
 	  _strangers_ (members of another cluster that send to it) and _other\_key_ (members that refuse its key).
+	  _cannot\_reach\_itself_ is true if it is displaced only because its own address does not lead to it. _shared\_settings_ maps
+	  the settings on which all members must agree to their values, as text.
 	- coordinator: _replicas_ (member, answers, mean\_us, lasting\_us), the response times of the last five to ten seconds.
+	  _asker\_role_ is the role of the client that asks, if it has a key of its own.
 	- node: _start\_judged_, _verdict\_is\_overdue_, _log\_failed_, _copies\_damaged_ and _copies\_not\_mended_ (placement,
 	  partition), _size\_limits_ (keyspace, bytes, share), _intents_ and _oldest\_intents_ (keyspace, age\_us). The last two are
-	  incomplete while _searches\_intents_ is true.
+	  incomplete while _searches\_intents_ is true. In _storage_, _lacks\_space_ is true if writes are refused for lack of disk space.
 	- gossip: _cluster_, _start\_judged_, _store\_failed_, _store\_error_, _store\_is\_retried_, _unreachable_ (live members that
 	  do not answer probes), _silent\_seeds_, _cluster\_age\_seconds_ and _other\_cluster_ (cluster, endpoint, members, age\_seconds).
 	- repair: _copies\_beyond\_repair_ (placement, partition), and _purge\_obstacles_ (member, and a kind: away, hints, refilling
@@ -569,7 +573,8 @@ _read_:
 
 	- _traffic_ adds three arrays to coordinator, which *kv-top*(1) explains: _clients_ (client, requests, cost, bytes\_in,
 	  bytes\_out, delayed, refused), _hot\_keys_ (client, kind, keyspace, key, requests, bytes, cost) and _slow\_requests_
-	  (client, kind, keyspace, key, answer, age\_us, client\_queue\_us, queue\_us, work\_us, replica).
+	  (client, kind, keyspace, key, answer, age\_us, client\_queue\_us, queue\_us, work\_us, replica). For a _monitor_, _hot\_keys_ and
+	  each _key_ are empty.
 	- _histograms_ adds the coordinator's _outcomes_ by kind of request, and the latencies of gets, puts, transactions, scans,
 	  _peers_ and log syncs. A histogram such as _get\_us\_counts_ has a pair for each non-empty bucket: its upper edge in
 	  microseconds, and its count since the start. _get\_us\_total_ is the sum of the times.
@@ -581,6 +586,10 @@ _read_:
 *coordinator*
 	Returns only the coordinator's counters, and also takes _histograms_. _finishes\_writes_ is present while writes or
 	transactions are in flight in a keyspace that refuses new ones.
+
+*settings*
+	Returns member, and a map for each of coordinator, node, gossip and repair. It has the settings with which that daemon was
+	started, by name, each with _value_ and _from_ (*kv-config*(1)). Secrets are left out.
 
 *roots*
 	Returns the Merkle root of each partition at this member.
@@ -634,7 +643,7 @@ The other verbs need the role _admin_:
 
 The coordinator forwards *roots*, *proofs*, *repair*, *verify*, *purge*, *compact* and *accept-loss* to its member's kv-node or
 kv-repair. It returns member, epoch, and that daemon's report under the verb's name. If a daemon fails or does not respond, the
-answer is still _ok_, and _error_ and _detail_ replace the daemon's report. This also applies to *status*, *explain* and *vouch*.
+answer is still _ok_, and _error_ and _detail_ replace the daemon's report. This also applies to *status*, *settings*, *explain* and *vouch*.
 
 A kv-gossip itself answers *founder* with its _seeds_ and the _partitions_ that such a question last named, and *known-members* with the members of all maps that it or its peers have had.
 Two kv-gossips of different clusters send each other *other-cluster*, with the fields of _other\_cluster_.
@@ -782,7 +791,7 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
                   run u64, judged_start u64, was_judged bool, base u64, names list of u64
 110 StartVoted    id, voter u16, yes bool, behind bool, knew bool, latest u64
 111 Introduce     id
-112 Introduced    id, member member, cluster hash, epoch, process u64
+112 Introduced    id, member member, cluster hash, epoch, process u64 {, release u8}
 113 StoreVote     vote [the fields of StartVote]
 114 StartRecords  records list of [member u16, daemon u8, incarnation u64, start_number u64,
                   run u64, named bool]
@@ -793,6 +802,7 @@ a full disk, and bit 5 if kv.toml differs from the map. Bit 6 is set for up to 1
 waits for its kv-node. In *ViewTold*, it also marks a member that is suspect only because this kv-gossip has not heard from it yet.
 The _capabilities_ of a heartbeat's row are those of the member's oldest daemon,
 and _release_ is that daemon's minor number, or 0 if it is not known.
+The _release_ of *Introduced* is the member's minor number, and 6 if it is absent.
 _liveness_ is 0 for alive, 1 for suspect and 2 for down.
 
 # THE CLUSTER MAP
@@ -804,8 +814,8 @@ map        [format, cluster id (bin 16), epoch, partition bits, members, voters,
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
              release: the minor number of the release that all members have been seen to run;
              6 if it is absent
-             format: 4 while a keyspace has flag 64, else 3 while one has flag 16,
-             else 2 while one has key groups, else 1
+             format: 5 while a client has role 3, else 4 while a keyspace has flag 64,
+             else 3 while one has flag 16, else 2 while one has key groups, else 1
              the last five: omitted from the end if empty, false or absent
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: four, by daemon number
@@ -830,7 +840,7 @@ keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
              separator, fields: only with key groups or a size limit; empty separator: no groups
              bytes max: only with a size limit
 client     [name, public key (bin 32), role, keyspace names]
-             role: 0 read, 1 write, 2 admin; no keyspace names: all
+             role: 0 read, 1 write, 2 admin, 3 monitor; no keyspace names: all
 ```
 
 Texts in a map are str. A record that is read from a partition carries its _purge round_. A replica refuses a record whose round

@@ -21,8 +21,11 @@ _/usr/share/doc/kv/applications.md_ has the set-up.
 # SETTINGS
 
 kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints:
-that client's rights apply to all users of the gateway. By default it listens on 127.0.0.1:6379 without a password, and serves
+that client's rights apply to all users of the gateway. By default it listens on 127.0.0.1:6379, and serves
 the keyspace _redis_ as database 0. It notices changes of a keyspace within two seconds.
+
+With a client's key and a TCP endpoint, even on the loopback, kv-redis starts only if it has _redis.password\_file_ or
+_redis.allow\_local\_users_. The latter admits every user of the host.
 
 # TLS
 
@@ -242,6 +245,10 @@ the metrics.
 *--listen* _LIST_
 	Where to listen: _tcp://HOST:PORT_ or _ipc://PATH_, separated by commas. Overrides _redis.listen_.
 
+*--check*
+	Check the settings, the files that they name and the rule on local users, and exit 0 without listening. It does not ask the
+	cluster, try the endpoints, or check that one beyond the loopback has a password and TLS.
+
 ; include config
 
 ; include daemon-options
@@ -254,7 +261,8 @@ the metrics.
 	It stopped cleanly after SIGTERM or SIGINT.
 
 *2*
-	The usage, a setting or a database's keyspace is unfit, or an endpoint is in use.
+	The usage, a setting or a database's keyspace is unfit, or an endpoint is in use. The gateway has a client's key and a TCP
+	endpoint, but neither a password nor _redis.allow\_local\_users_.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.
@@ -270,7 +278,7 @@ The systemd unit restarts the daemon after every exit status except 0, 2 and 7.
 
 # ENVIRONMENT
 
-*KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
+*KV_ALLOW_LOCAL_USERS*, *KV_ENDPOINT*, *KV_ROUTING*, *KV_TIMEOUT*, *KV_VALUE_BYTES_MAX*
 	They override the file; see *kv.toml*(5).
 
 *KV_KEY_FILE*
@@ -292,6 +300,7 @@ Serve sessions and a cache:
 
 ```
 [redis]
+password_file = "/etc/kv/redis-shop.password"
 databases = ["sessions", "cache"]
 caches = ["cache"]
 ```

@@ -7,7 +7,7 @@ kv-rolling-restart - restart members and gateways one at a time
 # SYNOPSIS
 
 *kv-rolling-restart* [options] [_MEMBER_...]++
-*kv-rolling-restart* *--gateways*
+*kv-rolling-restart* *--gateways* | *--check*
 
 # DESCRIPTION
 
@@ -22,6 +22,10 @@ with only gateways needs no settings.
 A gateway finishes its current requests, and its clients must reconnect. kv-scale is restarted only when the cluster has settled.
 The units _kv-backup_ and _kv-metrics_ need no restart.
 
+Before it restarts anything, it checks the files in _/etc/kv_ of the members and gateways that it will restart, with the variables
+of their units. It names each unit that would not start again. A gateway's file is checked as by *--check* of *kv-http*(8) or
+*kv-redis*(8). A member's file is checked only as *kv-config*(1) does, for its syntax, names and types, and not at all with *--with*.
+
 # OPTIONS
 
 *--with* _COMMAND_
@@ -30,6 +34,14 @@ The units _kv-backup_ and _kv-metrics_ need no restart.
 
 *--gateways*
 	Restart only this host's gateways and kv-scale.
+
+*--check*
+	Check every _member-N.toml_, _http-NAME.toml_ and _redis-NAME.toml_ in _/etc/kv_, also of units that do not run, and restart
+	nothing. The package runs this after an upgrade.
+
+*--allow-outage* _DC_
+	Accept that requests fail for the clients of this data centre while a member restarts (*kv-can-stop*(1)). The option may be
+	repeated.
 
 *--timeout* _SECONDS_
 	Wait at most this long each time for the cluster to settle. Default: _600_.
@@ -40,11 +52,11 @@ The units _kv-backup_ and _kv-metrics_ need no restart.
 # EXIT STATUS
 
 *0*
-	Everything was restarted. If that included members, the cluster has settled.
+	Everything was restarted. If that included members, the cluster has settled. With *--check*: all files have passed.
 
 *1*
-	A restart failed or was unsafe, or the cluster did not settle in time. Or a member is too old; the message names it, and nothing
-	was restarted.
+	A restart failed or was unsafe, or the cluster did not settle in time. Or a member is too old, or a file has failed the check;
+	the message names it, and nothing was restarted.
 
 *2*
 	Nothing was restarted: the usage is invalid, a named member has no units on this host, or there is nothing to restart.

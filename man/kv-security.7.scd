@@ -19,6 +19,9 @@ What a person can do depends on their access:
 	accept only members. A removed key stops working within about a second, and within a few at a member whose kv-gossip is
 	down, unless the network is split (*kv-access*(1)).
 
+	The role _monitor_ sees no key or value. It does see the members' addresses and settings, and the names, sizes and traffic of
+	keyspaces and clients.
+
 *The cluster's key* (_/etc/kv/cluster.key_)
 	They can do everything that a member can.
 
@@ -75,14 +78,16 @@ none.
 The units kv-redis@NAME and kv-http@NAME run as the user _kv_. They hide the members' data, sockets and backups, and
 _/etc/kv/cluster.key_, also as a credential. They do not hide the files of other gateways in _/etc/kv_.
 
-By default, every user of its host can use a gateway. To restrict that, set _http.token\_file_ or _redis.password\_file_, or
-listen only on a Unix socket, which admits the daemon's user and group. Guessing is not slowed down, so choose a long random
-secret.
+A gateway that has a client's key is closed by default. To listen on TCP, even on the loopback, it needs _http.token\_file_ or
+_redis.password\_file_. Guessing is not slowed down, so choose a long random secret. Alternatively, _allow\_local\_users_ admits every
+user of its host (*kv.toml*(5)). A Unix socket needs neither, because it admits only the daemon's user and group. In a cluster without a key,
+every local user can reach the data anyway, and a gateway admits them all unless it has a token or password.
 
 ## kv-http
 
-There is one token for all routes, so whoever may scrape the metrics or open the console may also use the keys. For monitoring,
-run a separate gateway whose client has the role _read_, and limit it with *--keyspace-only*.
+There is one token for all routes, so whoever may scrape the metrics or open the console may also use the client's keys. For
+monitoring, run a separate gateway whose client has the role _monitor_. On the loopback it needs no token, and then serves no key or
+value even if its role is raised later.
 
 kv-http checks _Origin_ and _Host_ to guard against web pages and DNS rebinding; see *ACCESS* in *kv-http*(8). Its headers keep a
 browser from rendering values or loading them as scripts. The console shows keys and values as text, and its content security

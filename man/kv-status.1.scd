@@ -14,9 +14,13 @@ kv-status - show every member's state, and where members disagree
 two seconds still gets a row.
 
 The verdict comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many
-partitions they fail, and whether the cluster is overloaded. If the network is split, it applies to the coordinators in your
-settings. It does not count dead members or, for strict and cp keyspaces, members whose start is unconfirmed. Requests that a
-disputed time prevents (*kv-consistency*(7)) count as failing.
+partitions they fail, and whether the cluster is overloaded. It does not count dead members or, for strict and cp keyspaces,
+members whose start is unconfirmed. Requests that a disputed time prevents (*kv-consistency*(7)) count as failing.
+
+Each data centre in which a coordinator answers is judged by itself, for the clients that use its coordinators. With
+_local-quorum_, for example, requests can fail in one data centre and succeed in another, and the verdict then names both. If a
+data centre's coordinators reach different members, the best of those in your settings counts. If your settings name none of
+them, the best of all counts.
 
 If there is something to do, the advice follows _next:_. It is a command, or the name of a recipe in
 _/usr/share/doc/kv/troubleshooting.md_. Follow it, and repeat *kv-status* until no advice is left. Where the step depends on
@@ -54,50 +58,82 @@ follows, with *-* for what it has not reported. The columns keep their names and
    compared since its kv-repair started.
 |  RECLAIMABLE
 :  An estimate of the part of DISK that deleted, expired and replaced values take. See *kv-repair-now --reclaim*.
+|  RELEASE
+:  The release of its oldest daemon, as a major and a minor number.
 
 A _disagree:_ line reports that members differ on their cluster, on an epoch, or on who is alive, or that one has lost its
 kv-gossip. That is normal for a moment after a change. If it stays, some members cannot reach others.
 
 A _purge:_ line says what the purge of deleted or expired keys waits for (*kv-consistency*(7)).
 
-An _upgrade:_ line names the members that run another release than the others, for as long as they differ.
+# FINDINGS
 
-A _trouble:_ line reports a problem that needs an admin:
+Each problem is reported once, as a *finding*. Findings follow the table, in the order in which to cure them. The first line has
+the evidence and a code, and the second the cure:
 
-- *Disks.* A kv-node takes no writes or has damaged data (*kv-node*(8)), a kv-gossip cannot store its votes, or a keyspace has
-  reached its size limit.
-- *Lost data.* No whole replica of a partition is left, a write quorum of a cp or strict keyspace has lost data, or no replica
-  can read a damaged block. Restore any missing data directory before you run *kv-member accept-loss*.
-- *Members.* A keyspace needs more hosts than are left. A refill, move or purge is held up, or moves are paused.
-- *Voters.* They have no majority, or have not confirmed a member's start. Start them, or see *RECOVERY* in *kv-member*(1).
-- *Network.* It is split, a member without a cluster map has had no answer from its seeds for ten seconds, or a member has not
-  answered ten direct probes of another (*kv-gossip*(8)).
-- *Identity.* A daemon is displaced, an address leads to the wrong member, or a member has an outdated cluster key. A process
-  runs that must not: a dead member or a clone. If two clusters meet, both show the age and size of each.
-- *Settings.* An endpoint, label or weight in a member's kv.toml differs from the cluster map, which takes precedence.
-- *Releases.* A member has a daemon that is too old, so the others ignore it (_too\_old_ in *--json*). Upgrade it, and restart its
-  daemons (_/usr/share/doc/kv/upgrading.md_).
-- *Clocks.* A clock differs from the others by more than a second, or the time is disputed. Correct a wrong clock before a
-  second one goes wrong.
-- *Overload.* In three of the last five seconds, a coordinator has served requests while others were refused or queued for
-  250 ms or more. The line names the client with the largest load; see *kv-top*(1).
-- *A slow member.* Its kv-node has taken at least 20 ms on average, and ten times as long as the fastest in its data centre.
-  That must hold for three quarters of a span of at least three seconds and 50 answers, within the last eight seconds.
-  Or reads have avoided this member alone for ten seconds, because it takes 5 ms or more under its share of them.
-- *A member that half works.* Its link loses packets, or a daemon turns connections away at a limit (*kv-network*(7)). Or a daemon
-  has been unable to write its log for five seconds.
+```
+trouble: moves of partitions are paused [moves-paused]
+  cure: kv-member resume
+```
+
+_/usr/share/doc/kv/troubleshooting.md_ has a recipe for each code. In scripts, use the code and not the wording. The first word is one of these:
+
+_trouble:_
+	The problem needs an admin. It concerns disks, lost data, the voters, the network, addresses, clocks, settings or the load.
+
+_finding:_
+	Requests fail (_outage_), members are catching up, or a member or daemon is down. The last becomes a trouble if it holds up a
+	refill, a move, a purge or the voters.
+
+_upgrade:_
+	The members run different releases (_release-differs_). This alone leaves the cluster healthy.
+
+A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_, and otherwise _degraded_. These findings have
+thresholds or rules that their evidence does not show:
+
+_setting-differs_
+	The kv-nodes and kv-coordinators do not all run with the same _value\_bytes\_max_, which is the only setting that must agree.
+	*kv-config --member* shows a member's settings.
+
+_clock-wrong_
+	A clock differs from the median of all clocks by more than a second.
+
+_overload_
+	In three of the last five seconds, a coordinator has served requests while others were refused or queued for 250 ms or more.
+	The evidence names the client with the largest load; see *kv-top*(1).
+
+_member-slow_
+	A kv-node takes at least 20 ms to answer, and ten times the median of the other members of its data centre, as the same
+	coordinators measure them. Long answers weigh more, so a member that keeps pausing is named. Distance, an even overload and a
+	single pause do not count. The rule needs 50 answers, and must hold for three quarters of a span of at least three seconds,
+	within the last eight.
+
+	A member is also slow if reads have avoided it alone for ten seconds, because under its share of them it takes at least 5 ms,
+	and ten times that median.
+
+_log-stuck_
+	A daemon has been unable to write its log for five seconds.
+
+_link-broken_, _seeds-silent_
+	A member has not answered ten direct probes of another, or its seeds have not answered for ten seconds (*kv-gossip*(8)).
 
 # OPTIONS
 
 *--json*
-	Print one JSON object with _cluster_, _epoch_, _partitions_, _verdict_, _voters_, _members_, _proofs_, and the arrays of text
-	_disagreements_, _purge\_waits_ and _troubles_. The _verdict_ has _partitions_, _reads\_fail_, _writes\_fail_, _keyspaces_,
-	_next_, and, if they are true, _overloaded_ and _some\_cp\_reads\_fail_ (of keys that a full disk has missed).
-	_proofs_ has _placement_, _partition_ and _seconds\_since\_proven\_equal_ for
-	each partition with several replicas. A daemon that is down is not among the _troubles_, so monitor with *--check*.
+	Print one JSON object with _cluster_, _epoch_, _partitions_, _verdict_, _findings_, _voters_, _members_, _proofs_, and the
+	arrays of text _disagreements_, _purge\_waits_ and _troubles_. _proofs_ has _placement_, _partition_ and
+	_seconds\_since\_proven\_equal_ for each partition with several replicas.
+
+	The _verdict_ has _partitions_, _next_, and _overloaded_ if that is true. Its _reads\_fail_ and _writes\_fail_ count the
+	partitions that fail in any data centre, and _keyspaces_ names the affected ones unless all are. _some\_cp\_reads\_fail_ is
+	present if cp keys that a full disk has missed cannot be read. The array _data\_centres_ has those four fields for each _dc_.
+
+	Each of the _findings_ has a _code_, a _severity_, the _members_ and the _dc_ that it concerns, its _evidence_, its _cure_, its
+	advice in _next_, and the heading of its _recipe_. _members_, _dc_ and _next_ may be empty. If _trouble_ is true, its text is
+	also among the _troubles_. A daemon that is down need not be among those, so monitor with *--check*.
 
 	_release_ is the release that all members have been seen to run, as text with its major and minor number. Each member that was
-	heard has its own _release_, which is that of its oldest daemon.
+	heard has its own _release_, and _too\_old_ if the others ignore it for that.
 
 	A member also has _reclaimable\_bytes_, _hints\_unreadable_, _trees\_building_ (partitions that cannot be compared yet) and
 	_trees\_unreadable_ (those with damaged blocks). _answer\_us_ and _sync\_us_ are the mean times of its kv-node's answers and
@@ -108,8 +144,8 @@ A _trouble:_ line reports a problem that needs an admin:
 
 *--check*
 	Print one line for monitoring, with the first trouble, the members and daemons that do not answer, and the verdict. It begins
-	with _healthy:_, _degraded:_ or _failing:_. The cluster is failing if reads or writes fail in any partition, or if no
-	coordinator answers. It is degraded if there is any other trouble or advice. Hints and owed repairs count only once a member
+	with _healthy:_, _degraded:_ or _failing:_. The cluster is failing if reads or writes fail for any data centre, or if no
+	coordinator answers. It is degraded if there is any other finding but a notice. Hints and owed repairs count only once a member
 	has had some for 15 seconds, or if a kv-node has started in that time; use *kv-wait --settled* to be sure that none are left.
 	This option cannot be combined with *--json*.
 
@@ -144,9 +180,10 @@ A _trouble:_ line reports a problem that needs an admin:
 
 ```
 $ kv-status --check
+$ kv-status --json | jq -r '.findings[].code'
 $ kv-status --json | jq '.members[] | {member, memory: .storage.memory}'
 ```
 
 # SEE ALSO
 
-*kv*(7), *kv-ring*(1), *kv-wait*(1), *kv-top*(1), *kv-recover*(1)
+*kv*(7), *kv-can-stop*(1), *kv-config*(1), *kv-ring*(1), *kv-wait*(1), *kv-top*(1), *kv-recover*(1)

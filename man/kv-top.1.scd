@@ -23,7 +23,7 @@ syncs in the last interval. These two identify a slow member, whereas P50 and P9
 
 *--clients*, *--keys* and *--slow* show where the cluster's load comes from. Rates cover the last five seconds, and count
 retries, but not the polls of watches. No values are shown, and a client that is limited to some keyspaces sees only their keys.
-Members that do not answer are named on stderr.
+A client with the role _monitor_ sees no keys: *--keys* has no rows, and *--slow* leaves the key out. Members that do not answer are named on stderr.
 
 [[ CLIENT
 :[ Its name (*kv-access*(1)), _(removed)_, or _(unnamed)_ for all that have the cluster's key or use a Unix socket.

@@ -47,11 +47,11 @@ then stay as they are until the next write, expiry or daily sweep. A cluster tha
 daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
 30 seconds, and one more for each thousand records. For tests, see *timer_speedup* in *kv.toml*(5).
 
-A cluster does not settle while a kv-node's log has failed, a kv-gossip cannot store its votes, or half of the voters or more have
-lost their directories. After a known loss, whose partitions *kv-wait* names, it needs *kv-member accept-loss*.
+A cluster does not settle while *kv-status*(1) has one of these findings: _log-failed_, _votes-not-stored_, _voters-lost_,
+_seeds-silent_, _time-disputed_, _release-too-old_ or _data-lost_. After the last, it needs the missing data or *kv-member accept-loss*.
 
-If waiting cannot remove the cause, as with too few hosts, a full disk or a split network, *kv-wait* prints it first, repeats it
-every ten seconds, and keeps waiting.
+If waiting cannot remove the cause, as with too few hosts, a full disk or a split network, *kv-wait* prints that finding
+first, repeats it every ten seconds, and keeps waiting. Members whose settings differ do not keep it waiting.
 
 # OPTIONS
 

@@ -79,6 +79,9 @@ Parentheses give the terms of other systems, where they differ.
 *fence*
 	A number that rises with each holder of a lock, so that a resource can refuse a former holder. (Elsewhere: fencing token.)
 
+*finding*
+	One problem that *kv-status*(1) reports, with a code, a severity, its evidence and its cure.
+
 *gateway*
 	A daemon that serves another protocol to applications, and is itself a client of the cluster: *kv-redis*(8) or *kv-http*(8).
 	It keeps no data and is not part of a member.

@@ -49,7 +49,8 @@ Only daemons need the settings that are marked as required.
 	The lowest severity that a daemon logs.
 
 *value_bytes_max* = a size such as "64MiB"; default *1MiB*; environment *KV_VALUE_BYTES_MAX*
-	The maximum size of a value, up to 64 MiB. Use the same for all members and commands. Lowering it removes no stored values.
+	The maximum size of a value, up to 64 MiB. Use the same for all members and commands; *kv-status*(1) reports members that
+	differ. Lowering it removes no stored values. "Change a setting" in _/usr/share/doc/kv/operations.md_ has the steps.
 
 	kv-node holds up to six copies of a value while writing it. If large values are common, set _node.memory_ to ten times the
 	size of the largest.
@@ -143,6 +144,10 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	A file whose one line is the password that clients must send with AUTH or HELLO. It is read at startup, and must be readable
 	only by its owner. By default there is no password.
 
+*redis.allow\_local\_users* = true or false; default *false*; environment *KV_ALLOW_LOCAL_USERS*
+	Whether every user of this host may use kv-redis and its client's key without a password. With _client.secret\_key_ and a TCP
+	endpoint, kv-redis needs this or _password\_file_. A password that is set is always required.
+
 *redis.certificate_file* = text
 	A PEM file with the TLS certificate and its chain. If this is set, all endpoints accept only TLS, and _private\_key\_file_ is
 	required.
@@ -197,6 +202,10 @@ kv-http reads the files named here at its start and on SIGHUP.
 	A file whose one line is the token that clients must send as _Authorization: Bearer TOKEN_. It must be readable only by its
 	owner. By default there is no token.
 
+*http.allow\_local\_users* = true or false; default *false*; environment *KV_ALLOW_LOCAL_USERS*
+	Whether every user of this host may use kv-http and its client's key without a token. With _client.secret\_key_ and a TCP
+	endpoint, kv-http needs this or _token\_file_ to serve keys. A token that is set is always required. See ACCESS in *kv-http*(8).
+
 *http.certificate_file* = text
 	Like _redis.certificate\_file_. If this is set, all endpoints accept only HTTPS.
 
@@ -220,7 +229,7 @@ kv-http reads the files named here at its start and on SIGHUP.
 # MEMORY LIMITS
 
 If a daemon's control group or one above it has a memory limit, as in a container or with systemd's *MemoryMax* or *MemoryHigh*, the daemon lowers its default
-_memory_ at its start, and logs _memory\_fitted_. *kv-config*(1) does not show that.
+_memory_ at its start, and logs _memory\_fitted_. *kv-config*(1) shows the result only with *--member*.
 
 - A kv-node or kv-coordinator with a limit of its own takes three quarters of it.
 - If the limit also covers their parent process or other groups, as under *kv-serve*(8) or in a slice, the two share all but 64
