@@ -15,7 +15,7 @@ int main(int argc, char** argv) {
             &options.words}},
       .options =
           {
-              {"--role", "ROLE", "add, alter: read, write or admin; add's default is read",
+              {"--role", "ROLE", "add, alter: monitor, read, write or admin; add's default is read",
                &options.role},
               {"--keyspace-only", "NAME",
                "add, alter: only this keyspace; may be given several times", &options.keyspaces},

@@ -1,43 +1,64 @@
 // kv-can-stop: says whether reads and writes go on without a member.
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "libkv/cli/options.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/outcome.h"
-#include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
-#include "libkv/command/status/cluster_status.h"
-#include "libkv/command/status/impairments.h"
-#include "libkv/command/status/known_losses.h"
-#include "libkv/command/status/voter_majority.h"
+#include "libkv/command/status/findings.h"
 
 namespace {
 
-/// Its kv-node serves, but only its kv-coordinator tells whether its copies are whole.
-void say_who_does_not_count(const kv::Messages& messages, const kv::Report& members,
-                            uint64_t member) {
-  for (const kv::Report& row : members.elements()) {
-    const uint64_t other = kv::number_at(row, {"member"});
-    const bool serves =
-        kv::flag_at(row, {"daemons", "kv-node"}) && !kv::flag_at(row, {"elsewhere"});
-    if (other != member && serves && !kv::flag_at(row, {"answers"}))
-      messages.say("the copies of member " + std::to_string(other) +
-                   " do not count, as they may refill: start its kv-coordinator to find out");
+struct StopOptions {
+  std::string member;
+  std::vector<std::string> spared_dcs;
+  bool json = false;
+};
+
+kv::Result<kv::ExitCode> check_stop(const StopOptions& options, const kv::ClientFlags& flags,
+                                    const kv::Messages& messages) {
+  const auto number = kv::parse_number(options.member);
+  if (!number) return kv::tell_usage(messages, options.member + ": not a member's number");
+  KV_ASSIGN(kv::Session session, kv::Session::open(flags));
+  KV_ASSIGN(const kv::ClusterSurvey survey,
+            kv::survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
+  const kv::MemberNumber member = kv::surveyed(survey, *number).member;
+  if (member == 0) return kv::tell_usage(messages, "there is no member " + options.member);
+  for (const std::string& dc : options.spared_dcs)
+    if (std::ranges::none_of(survey.members, [&](const kv::MemberSurvey& each) {
+          return kv::dc_of(survey, each.member) == dc;
+        }))
+      return kv::tell_usage(messages,
+                            "--allow-outage " + dc + ": no member is in this data centre");
+  kv::ExitCode code = kv::ExitCode::done;
+  std::set<uint64_t> lost;
+  for (const kv::Finding& finding : kv::findings_without(survey, member, options.spared_dcs)) {
+    messages.say(finding.evidence + (finding.cure.empty() ? "" : "; " + finding.cure) + " [" +
+                 finding.check->code + "]");
+    if (finding.severity == kv::Severity::notice) continue;
+    code = kv::ExitCode::no;
+    lost.insert(finding.partitions.begin(), finding.partitions.end());
   }
+  kv::Report partitions = kv::Report::array();
+  for (const uint64_t partition : lost) partitions.append(partition);
+  return options.json ? kv::combine(kv::print(messages, kv::json_line(partitions)), code) : code;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::string member;
-  bool json = false;
+  StopOptions options;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-can-stop",
       .summary = "Check whether reads and writes succeed without a member",
-      .arguments = {{"MEMBER", "the member's number", &member}},
-      .options = {{"--json", "", "print the partitions that would fail, as an array", &json}},
+      .arguments = {{"MEMBER", "the member's number", &options.member}},
+      .options = {{"--allow-outage", "DC", "accept that requests in this data centre fail",
+                   &options.spared_dcs},
+                  {"--json", "", "print the partitions that would fail, as an array",
+                   &options.json}},
       .examples = {{"kv-can-stop 2 && systemctl stop 'kv-*@2'", "stop member 2 if that is safe"}},
       .notes =
           "Exits 0 if the member can be stopped, 1 if requests would fail or the voters would "
@@ -48,34 +69,6 @@ int main(int argc, char** argv) {
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
 
   const kv::Messages messages(program.name);
-  const auto number = kv::parse_number(member);
-  if (!number) return kv::to_int(kv::tell_usage(messages, member + ": not a member's number"));
-  auto session = kv::Session::open(flags);
-  if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
-  const auto found =
-      kv::survey(session->client(), session->clock(), {.timeout = session->settings().timeout});
-  if (!found) return kv::to_int(kv::tell_failure(messages, found.error()));
-  const bool is_member = std::any_of(found->members.begin(), found->members.end(),
-                                     [&](const auto& each) { return each.member == *number; });
-  if (!is_member) return kv::to_int(kv::tell_usage(messages, "there is no member " + member));
-  const kv::Report status = kv::status_of(*found);
-  const auto lost = kv::lost_without(*found, *status.find("members"), *number);
-  if (json) {
-    kv::Report partitions = kv::Report::array();
-    for (const uint64_t partition : lost) partitions.append(partition);
-    if (const auto printed = kv::print(messages, kv::json_line(partitions));
-        printed != kv::ExitCode::done)
-      return kv::to_int(printed);
-  }
-  const auto majority = kv::majority_lost_without(*found, *number);
-  if (majority) messages.say(majority->text);
-  if (lost.empty())
-    return kv::to_int(majority && majority->is_avoidable ? kv::ExitCode::no : kv::ExitCode::done);
-  messages.say("without member " + member + " reads or writes fail in " +
-               std::to_string(lost.size()) + " partitions: " + kv::partitions_text(lost));
-  say_who_does_not_count(messages, *status.find("members"), *number);
-  for (const kv::MemberNumber lossy : kv::lossy_without(*found, *number))
-    messages.say("member " + std::to_string(lossy) +
-                 " does not count, because it loses packets: see kv-status");
-  return kv::to_int(kv::ExitCode::no);
+  const kv::Result<kv::ExitCode> code = check_stop(options, flags, messages);
+  return kv::to_int(code ? *code : kv::tell_failure(messages, code.error()));
 }

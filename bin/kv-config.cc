@@ -10,6 +10,8 @@
 #include "libkv/cli/options.h"
 #include "libkv/cli/output.h"
 #include "libkv/cli/settings.h"
+#include "libkv/command/outcome.h"
+#include "libkv/command/status/member_settings_command.h"
 
 namespace {
 
@@ -36,15 +38,19 @@ std::string json_row(const kv::Setting& setting, const kv::SettingValue* value) 
 
 int main(int argc, char** argv) {
   bool json = false;
+  std::optional<uint64_t> member;
   std::vector<std::string> names;
   kv::ClientFlags flags;
   kv::Program program{
       .name = "kv-config",
       .summary = "Show each setting, its value and where it came from",
       .arguments = {{"NAME", "show only these, as in client.timeout", &names}},
-      .options = {{"--json", "", "print JSON Lines", &json}},
+      .options = {{"--member", "M", "show the settings with which this member's daemons run",
+                   &member},
+                  {"--json", "", "print JSON Lines", &json}},
       .examples = {{"kv-config", "all settings, as NAME, VALUE and ORIGIN between tabs"},
-                   {"kv-config --config member-1/kv.toml node.endpoint", "one, from a file"}},
+                   {"kv-config --config member-1/kv.toml node.endpoint", "one, from a file"},
+                   {"kv-config --member 2 value_bytes_max", "one, as a member runs with it"}},
   };
   kv::add_client_options(program, flags);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);
@@ -61,6 +67,10 @@ int main(int argc, char** argv) {
       messages.say(name, "no such setting");
       return kv::to_int(kv::ExitCode::usage);
     }
+  }
+  if (member) {
+    const auto code = kv::print_member_settings(flags, *member, names, json, messages);
+    return kv::to_int(code ? *code : kv::tell_failure(messages, code.error()));
   }
   for (const kv::Setting& setting : kv::all_settings()) {
     const std::string name = setting.full_name();

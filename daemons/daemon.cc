@@ -15,6 +15,7 @@
 #include "libkv/cli/memory_fit.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/options.h"
+#include "libkv/cli/units.h"
 #include "libkv/transport/endpoint.h"
 
 namespace kv {
@@ -91,13 +92,32 @@ Result<std::optional<ListenPlan>> check_endpoint(const Endpoint& endpoint, bool 
   return plan;
 }
 
-Result<MemberSettings> load_fitted_settings(const DaemonFlags& flags, DaemonKind kind, Log& log) {
+Result<Settings> load_fitted_settings(const DaemonFlags& flags, DaemonKind kind, Log& log) {
   KV_ASSIGN(Settings settings, load_daemon_settings(flags));
   KV_ASSIGN(const MemberSettings as_given, member_settings_of(settings));
   log.set_level(as_given.log_level);
   if (kind == DaemonKind::node) apply_memory_limit("node.memory", &settings, log);
   if (kind == DaemonKind::coordinator) apply_memory_limit("coordinator.memory", &settings, log);
-  return member_settings_of(settings);
+  return settings;
+}
+
+/// Returns the settings at the top of the file, and those of the daemon's own section.
+std::vector<RunningSetting> running_settings(const Settings& settings, DaemonKind kind) {
+  std::vector<RunningSetting> running;
+  for (const Setting& setting : all_settings()) {
+    const std::string name = setting.full_name();
+    const SettingValue* value = settings.find(name);
+    if (value == nullptr || setting.type == SettingType::secret ||
+        (!setting.section.empty() && "kv-" + std::string(setting.section) != to_string(kind)))
+      continue;
+    // Only these two daemons check the sizes of values.
+    const bool must_agree =
+        name == "value_bytes_max" && (kind == DaemonKind::node || kind == DaemonKind::coordinator);
+    const bool is_size = setting.type == SettingType::size;
+    running.push_back({name, is_size ? format_size(settings.size(name)) : value->text,
+                       value->origin, must_agree});
+  }
+  return running;
 }
 
 Status serve(const DaemonFlags& flags, const DaemonKindInfo& info,
@@ -107,7 +127,9 @@ Status serve(const DaemonFlags& flags, const DaemonKindInfo& info,
   // The daemon goes on if the reader of its log ends.
   std::signal(SIGPIPE, SIG_IGN);
   StderrLog log;
-  KV_ASSIGN(const MemberSettings settings, load_fitted_settings(flags, info.kind, log));
+  KV_ASSIGN(const Settings all, load_fitted_settings(flags, info.kind, log));
+  KV_ASSIGN(const MemberSettings settings, member_settings_of(all));
+  if (flags.only_checks) return {};
   PosixEnvironment posix;
   const MemberInfo self = member_of(settings);
   const Endpoint& endpoint = self.endpoint(info.kind);
@@ -122,6 +144,7 @@ Status serve(const DaemonFlags& flags, const DaemonKindInfo& info,
   EventLoop loop(posix.clock(), &executor,
                  loop_options(info.kind, settings, descriptors, std::move(keys)));
   Environment environment = posix.with(executor, log);
+  environment.settings = running_settings(all, info.kind);
   Status given_up;
   const auto give_up = [&](const Error& error) {
     given_up = fail(error);

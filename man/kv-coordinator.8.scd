@@ -73,6 +73,8 @@ The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 
 ; include config
 
+; include daemon-check
+
 ; include daemon-options
 
 ; include help

@@ -73,6 +73,8 @@ _cluster\_key\_refused_
 
 ; include config
 
+; include daemon-check
+
 ; include daemon-options
 
 ; include help

@@ -254,6 +254,7 @@ or repeated space. The field for a key or prefix reads the same notation.
 	every user of the host. Without either, it starts only if its client has the role _monitor_, or if no coordinator answers within
 	_client.timeout_ or five seconds, whichever is less. In the second case it logs _serves\_only\_status_. In both, it serves
 	_/health_, _/metrics_ and the console, and answers requests for keys with 403 until it is restarted, whatever the role becomes.
+	While that role is not _monitor_, _/health_ fails.
 
 *TLS*
 	With _http.certificate\_file_, all endpoints need TLS 1.2 or newer. kv-http listens beyond the loopback only with TLS and a
@@ -378,9 +379,8 @@ client was disconnected, at most once a second.
 	Where to listen: _tcp://HOST:PORT_ or _ipc://PATH_, separated by commas. Overrides _http.listen_.
 
 *--check*
-	Check the settings, the files that they name and the rule on local users, and exit 0 without listening. It does not try the
-	endpoints, or check that one beyond the loopback has TLS and a token. If kv-http would need the role _monitor_ to start, the check
-	fails unless a coordinator confirms that role.
+	Check the settings and the files that they name, and exit 0 without listening. If kv-http would need the role _monitor_ to
+	start, the check fails unless a coordinator confirms that role.
 
 ; include config
 

@@ -22,6 +22,8 @@ The recipes that this page names are in _/usr/share/doc/kv/troubleshooting.md_, 
 
 ; include config
 
+; include daemon-check
+
 ; include daemon-options
 
 ; include help

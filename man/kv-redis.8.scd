@@ -246,8 +246,7 @@ the metrics.
 	Where to listen: _tcp://HOST:PORT_ or _ipc://PATH_, separated by commas. Overrides _redis.listen_.
 
 *--check*
-	Check the settings, the files that they name and the rule on local users, and exit 0 without listening. It does not ask the
-	cluster, try the endpoints, or check that one beyond the loopback has a password and TLS.
+	Check the settings and the files that they name, and exit 0 without listening or asking the cluster.
 
 ; include config
 

@@ -69,6 +69,8 @@ bounded at any write rate.
 
 ; include config
 
+; include daemon-check
+
 ; include daemon-options
 
 ; include help

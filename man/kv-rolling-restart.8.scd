@@ -23,8 +23,8 @@ A gateway finishes its current requests, and its clients must reconnect. kv-scal
 The units _kv-backup_ and _kv-metrics_ need no restart.
 
 Before it restarts anything, it checks the files in _/etc/kv_ of the members and gateways that it will restart, with the variables
-of their units. It names each unit that would not start again. A gateway's file is checked as by *--check* of *kv-http*(8) or
-*kv-redis*(8). A member's file is checked only as *kv-config*(1) does, for its syntax, names and types, and not at all with *--with*.
+of their units. It names each unit that would not start again. Each file is checked with the *--check* of *kv-node*(8),
+*kv-http*(8) or *kv-redis*(8). With *--with*, no file is checked.
 
 # OPTIONS
 

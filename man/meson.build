@@ -62,6 +62,7 @@ man_includes = files(
   'include/daemon-exit.scd',
   'include/daemon-files.scd',
   'include/daemon-log.scd',
+  'include/daemon-check.scd',
   'include/daemon-options.scd',
   'include/daemon-readiness.scd',
   'include/endpoint.scd',

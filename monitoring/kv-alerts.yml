@@ -172,6 +172,18 @@ groups:
           summary: The gateway or exporter at {{ $labels.instance }} does not answer.
           runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down
 
+      - alert: KvCertificateExpires
+        expr: |-
+          min by (job, instance) (
+            kv_http_certificate_expiry_timestamp_seconds or kv_redis_certificate_expiry_timestamp_seconds
+          ) - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The TLS certificate of the gateway at {{ $labels.instance }} expires within 14 days, or has expired.
+          runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down
+
       - alert: KvRedisLimitReached
         expr: sum by (job, instance, limit) (increase(kv_redis_limit_refusals_total[15m])) > 0
         for: 1m

@@ -162,6 +162,11 @@ class Executor {
   virtual void finish_read(FileRead& /*read*/) {}
 };
 
+struct RunningSetting {
+  std::string name, value, origin;
+  bool must_agree = false;  ///< All members need the same value. It is then in one fixed spelling.
+};
+
 struct Environment {
   FileSystem& files;
   Clock& clock;
@@ -169,6 +174,8 @@ struct Environment {
   Log& log;
   /// 64 unpredictable bits (in the simulator: from the seed).
   std::function<uint64_t()> entropy;
+  /// The settings with which a daemon was started, without secrets.
+  std::vector<RunningSetting> settings = {};
 };
 
 }  // namespace kv

@@ -26,8 +26,31 @@ enum class ErrorKind {
   format,         ///< Written by a newer version.
 };
 
+/// Tells apart the errors of one kind that callers treat differently. No code may do that by the
+/// wording of a message.
+enum class ErrorCode {
+  none,
+  connection_refused,  ///< The host answers, but nothing listens at the endpoint.
+  connection_reset,    ///< In the handshake, as by a daemon at its limit on connections.
+  timed_out,
+  /// A server has hung up, as it does if it cannot decrypt a HELLO that was made for another
+  /// cluster key. So does one that is stopping, so a single such error proves nothing.
+  hello_refused,
+  key_rejected,   ///< The server does not know the client's key.
+  other_cluster,  ///< The member that was to join or to found a cluster belongs to one.
+  overloaded,
+  try_too_short,  ///< A put has used up its try's time on a slow link.
+  size_limit,     ///< The write would exceed its keyspace's `bytes_max`.
+  missing_key,    ///< A JSON record has no key.
+};
+
 struct Error {
-  ErrorKind kind;
+  Error() = default;
+  Error(ErrorKind its_kind, std::string message, ErrorCode its_code = ErrorCode::none)
+      : kind(its_kind), code(its_code), what(std::move(message)) {}
+
+  ErrorKind kind = ErrorKind::invalid;
+  ErrorCode code = ErrorCode::none;
   std::string what;  ///< A whole phrase without a final period: `FILE: offset N: what is wrong`.
 };
 
@@ -38,6 +61,9 @@ using Status = Result<void>;
 /// `return fail(ErrorKind::io, path + ": " + reason);`
 inline tl::unexpected<Error> fail(ErrorKind kind, std::string what) {
   return tl::unexpected<Error>(Error{kind, std::move(what)});
+}
+inline tl::unexpected<Error> fail(ErrorKind kind, std::string what, ErrorCode code) {
+  return tl::unexpected<Error>(Error{kind, std::move(what), code});
 }
 inline tl::unexpected<Error> fail(Error error) {
   return tl::unexpected<Error>(std::move(error));

@@ -91,6 +91,10 @@ void add_daemon_options(Program& program, DaemonFlags& flags, const std::string&
                              .help = whose + " settings (KV_CONFIG; ~/.config/kv/kv.toml, "
                                              "/etc/kv/kv.toml)",
                              .target = &flags.config});
+  program.options.push_back({.names = "--check",
+                             .value_name = "",
+                             .help = "check the settings, and exit",
+                             .target = &flags.only_checks});
   program.options.push_back({.names = "--log-level",
                              .value_name = "LEVEL",
                              .help = "the least to log (KV_LOG_LEVEL; info)",

@@ -18,6 +18,7 @@ struct DaemonFlags {
   std::optional<std::string> config = std::nullopt;
   std::optional<std::string> log_level = std::nullopt;
   std::optional<uint64_t> ready_fd = std::nullopt;
+  bool only_checks = false;
 };
 
 /// `whose` says in the help whose settings the file has.

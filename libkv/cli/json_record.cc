@@ -302,7 +302,9 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
   }
   KV_ASSIGN(auto key, either(std::move(events.members.key), events.members.key_b64, "key"));
   KV_ASSIGN(auto value, either(std::move(events.members.value), events.members.value_b64, "value"));
-  if (!key) return fail(ErrorKind::invalid, missing("key", events.members.key_is_null));
+  if (!key)
+    return fail(ErrorKind::invalid, missing("key", events.members.key_is_null),
+                events.members.key_is_null ? ErrorCode::none : ErrorCode::missing_key);
   if (!value && value_required)
     return fail(ErrorKind::invalid, missing("value", events.members.value_is_null));
   JsonRecord record{.key = std::move(*key),

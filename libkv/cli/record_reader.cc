@@ -325,7 +325,7 @@ class JsonLinesReader final : public LineReader {
     auto parsed = parse_json_record(line, !options_.keys_only);
     if (!parsed) {
       auto advice = advice_for_export(line);
-      if (!advice && !options_.keys_only && parsed.error().what.starts_with("no \"key\""))
+      if (!advice && !options_.keys_only && parsed.error().code == ErrorCode::missing_key)
         advice =
             is_rejects_line(line)
                 ? "this record was malformed: correct it in the first input, and load it from there"

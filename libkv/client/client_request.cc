@@ -7,9 +7,9 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer.h"
+#include "libkv/protocol/messages/detail_codes.h"
 #include "libkv/protocol/messages/transaction_request.h"
 #include "libkv/wire/request_cost.h"
-#include "libkv/zmtp/key_rejection.h"
 
 namespace kv {
 
@@ -290,8 +290,8 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (is_refusal(meant)) its_try.may_be_received = false;
   was_refused_ = was_refused_ || is_refusal(meant);
   its_try.may_be_answered = false;
-  const bool is_overloaded = answer == Answer::busy && detail->starts_with(kOverloaded);
-  its_try.met_overload = is_overloaded || answer == Answer::late;
+  const ErrorCode code = code_of(answer, *detail);
+  its_try.met_overload = code == ErrorCode::overloaded || answer == Answer::late;
   if (answer == Answer::late && its_try.knew_clock)
     setting_.router->on_deadline_refused(its_try.endpoint);
   if (its_try.met_overload) {
@@ -319,7 +319,7 @@ void ClientRequest::on_reply(ClientReply reply, Instant now, ClientActions* acti
   if (!may_pass(meant)) return finish(std::move(reply), actions);
   if (grace_until_) return give_up(now, actions);
   if (!awaited_) return wake(actions);
-  allow_longer_try(now, detail->starts_with(msg::kTryTooShort));
+  allow_longer_try(now, code == ErrorCode::try_too_short);
   try_again_later(now, actions);
 }
 
@@ -419,7 +419,7 @@ void ClientRequest::on_connect_failed(size_t endpoint, const Error& why, Instant
   int unsent = 0;
   for (const Try& each : tries_) unsent = each.is_unsent ? unsent + 1 : 0;
   if (late_tries_ > 0 && (unsent <= kUncountedInRowMax || untried_endpoint())) --late_tries_;
-  was_key_rejected_ = was_key_rejected_ || is_key_rejection(why);
+  was_key_rejected_ = was_key_rejected_ || why.code == ErrorCode::key_rejected;
   expect_no_answers(endpoint);
   if (tries_.back().met_old_connection) return on_disconnected(endpoint, now, actions);
   setting_.router->on_failed(message_, endpoint, now);

@@ -10,7 +10,7 @@ namespace kv {
 namespace {
 
 constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3,
-                   kMapFormatWithLargeIntents = 4;
+                   kMapFormatWithLargeIntents = 4, kMapFormatWithMonitors = 5;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -327,7 +327,7 @@ ClientAccess decode_client(MsgpackReader& reader) {
   client.name = reader.text(limits::keyspace_name_bytes_max);
   client.key = std::string(reader.bytes(ClientAccess::kKeyBytes));
   client.role =
-      static_cast<ClientRole>(reader.unsigned_integer(static_cast<uint64_t>(ClientRole::admin)));
+      static_cast<ClientRole>(reader.unsigned_integer(static_cast<uint64_t>(ClientRole::monitor)));
   const size_t keyspaces = reader.array(1, limits::keyspaces_max);
   for (size_t i = 0; i < keyspaces && reader.ok(); ++i)
     client.keyspaces.emplace_back(reader.text(limits::keyspace_name_bytes_max));
@@ -365,7 +365,8 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_large_intents = std::ranges::any_of(map.keyspaces, [](const Keyspace& each) {
     return (transaction_flags(each) & kLargeIntentsFlag) != 0;
   });
-  writer.unsigned_integer(has_large_intents        ? kMapFormatWithLargeIntents
+  writer.unsigned_integer(map.has_monitors()       ? kMapFormatWithMonitors
+                          : has_large_intents      ? kMapFormatWithLargeIntents
                           : map.may_have_intents() ? kMapFormatWithIntents
                           : map.has_key_groups()   ? kMapFormatWithGroups
                                                    : kMapFormat);
@@ -392,7 +393,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormatWithLargeIntents);
+  reader.format(kMapFormatWithMonitors);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

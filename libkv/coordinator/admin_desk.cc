@@ -57,13 +57,14 @@ struct AdminDesk::Verb {
 const AdminDesk::Verb& AdminDesk::verb_named(std::string_view name) {
   using enum ClientRole;
   static constexpr Verb kVerbs[] = {
-      {"coordinator", read, Needs::nothing, &AdminDesk::tell_counters},
-      {"status", read, Needs::nothing, &AdminDesk::gather_status},
-      {"cluster", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::cluster>},
-      {"ring", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::ring>},
-      {"keyspaces", read, Needs::map, &AdminDesk::tell_report<&AdminDesk::keyspaces>},
-      {"roots", read, Needs::serving, &AdminDesk::forward_to_node},
-      {"proofs", read, Needs::serving, &AdminDesk::forward_to_repair},
+      {"coordinator", monitor, Needs::nothing, &AdminDesk::tell_counters},
+      {"status", monitor, Needs::nothing, &AdminDesk::gather_status},
+      {"settings", monitor, Needs::nothing, &AdminDesk::gather_settings},
+      {"cluster", monitor, Needs::map, &AdminDesk::tell_report<&AdminDesk::cluster>},
+      {"ring", monitor, Needs::map, &AdminDesk::tell_report<&AdminDesk::ring>},
+      {"keyspaces", monitor, Needs::map, &AdminDesk::tell_report<&AdminDesk::keyspaces>},
+      {"roots", monitor, Needs::serving, &AdminDesk::forward_to_node},
+      {"proofs", monitor, Needs::serving, &AdminDesk::forward_to_repair},
       {"map", admin, Needs::map, &AdminDesk::tell_report<&AdminDesk::encoded_map>},
       {"propose", admin, Needs::map, &AdminDesk::propose_map},
       {"keyspace-create", admin, Needs::serving, &AdminDesk::create_keyspace},
@@ -179,7 +180,7 @@ void AdminDesk::gather_status(PeerId from, const msg::Ask& ask, Instant now) {
   Gathering gathering{from, ask.id, Report::object(), {}, now + patience_with(ask)};
   gathering.report.set("member", self_.number).set("epoch", watch_.view().epoch());
   gathering.report.set("gossip_lost", watch_.gossip_is_lost(now));
-  gathering.report.set("settings_differ", settings_that_differ());
+  report_differences(&gathering.report);
   gathering.report.set("coordinator", own_status_(ask.arguments, client_of(from)));
   gathering.is_probe = ask.arguments.find("probe") != nullptr;
   ask_into(gathering, own_node_, "node", "status", ask.arguments);
@@ -239,12 +240,22 @@ void AdminDesk::note_call_back(PeerId /*from*/, const msg::Ask& ask, Instant /*n
     reach_.on_call_back(caller);
 }
 
-Report AdminDesk::settings_that_differ() const {
-  Report found = Report::array();
+void AdminDesk::report_differences(Report* status) const {
+  status->set("settings_differ", Report::array());
   const MemberInfo* mapped = watch_.map() ? watch_.map()->member(self_.number) : nullptr;
-  if (mapped == nullptr) return found;
-  for (std::string& text : differences(self_, *mapped)) found.append(std::move(text));
-  return found;
+  if (mapped == nullptr) return;
+  for (std::string& text : differences(self_, *mapped))
+    (*status)["settings_differ"].append(std::move(text));
+  status->set("changed_labels", changed_labels(self_.labels, mapped->labels));
+}
+
+void AdminDesk::gather_settings(PeerId from, const msg::Ask& ask, Instant now) {
+  Gathering gathering{from, ask.id, Report::object(), {}, now + patience_with(ask)};
+  gathering.report.set("member", self_.number).set("coordinator", watch_.identity().settings());
+  ask_into(gathering, own_node_, "node", ask.verb, Report());
+  ask_into(gathering, watch_.gossip(), "gossip", ask.verb, Report());
+  ask_into(gathering, own_repair_, "repair", ask.verb, Report());
+  start(std::move(gathering));
 }
 
 void AdminDesk::vouch(PeerId from, const msg::Ask& ask, Instant now) {

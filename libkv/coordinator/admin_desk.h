@@ -74,6 +74,7 @@ class AdminDesk {
   template <Report (AdminDesk::*kMake)() const>
   void tell_report(PeerId from, const msg::Ask& ask, Instant now);
   void gather_status(PeerId from, const msg::Ask& ask, Instant now);
+  void gather_settings(PeerId from, const msg::Ask& ask, Instant now);
   void gather_explain(PeerId from, const msg::Ask& ask, Instant now);
   void forward_to_node(PeerId from, const msg::Ask& ask, Instant now);
   void forward_to_repair(PeerId from, const msg::Ask& ask, Instant now);
@@ -96,7 +97,7 @@ class AdminDesk {
   void propose_keyspace(msg::RequestId id, Change& change, Instant now);
   void report_reach(Report* status);
   void ask_for_calls_back(Instant now);
-  Report settings_that_differ() const;
+  void report_differences(Report* status) const;
   Report cluster() const;
   Report ring() const;
   Report keyspaces() const;

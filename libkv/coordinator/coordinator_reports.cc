@@ -87,6 +87,7 @@ void CoordinatorService::report_load(const Report& arguments, const ClientAccess
 Report CoordinatorService::status(const Report& arguments, const ClientAccess* asker) const {
   Report report = Report::object();
   report.set("member", self_.number).set("epoch", watch_.view().epoch());
+  if (asker != nullptr) report.set("asker_role", to_string(asker->role));
   report.set("operations", operations()).set("operations_bytes", operations_bytes());
   report.set("puts", counters_.puts).set("gets", counters_.gets).set("scans", counters_.scans);
   report.set("ok", counters_.answers_ok).set("unavailable", counters_.answers_unavailable);

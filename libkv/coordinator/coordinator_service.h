@@ -42,6 +42,7 @@
 #include "libkv/coordinator/request_traces.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/coordinator/watch_desk.h"
+#include "libkv/protocol/messages/detail_codes.h"
 #include "libkv/service/dispatch.h"
 #include "libkv/service/map_watch.h"
 #include "libkv/service/outbox.h"
@@ -260,7 +261,7 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
   if (!unsent_.is_backed_up(client)) return false;
   ++counters_.busy;
   refuse<Reply>(client, id, Answer::busy,
-                std::string(kOverloaded) + "this connection has not read its earlier replies");
+                overloaded_detail("this connection has not read its earlier replies"));
   return true;
 }
 

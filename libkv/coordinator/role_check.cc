@@ -11,7 +11,7 @@ std::optional<std::string> RoleCheck::objection(const msg::Ask& ask) const {
 
 std::optional<std::string> RoleCheck::check(ClientRole role, std::string_view action) const {
   if (access_ == nullptr) return "this client's key is no longer known";
-  if (access_->role >= role) return std::nullopt;
+  if (allows(access_->role, role)) return std::nullopt;
   return "client " + access_->name + " may not " + std::string(action) + ": its role is " +
          to_string(access_->role) + ", and that needs " + to_string(role) + " (kv-access)";
 }

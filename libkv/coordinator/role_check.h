@@ -37,7 +37,7 @@ class RoleCheck {
   }
   std::optional<std::string> objection(const msg::Ask& ask) const;
   std::optional<std::string> objection(const msg::GetRoutes& /*request*/) const {
-    return check(ClientRole::read, "read");
+    return check(ClientRole::monitor, "read the ring");
   }
 
   const ClientAccess* access() const { return access_; }

@@ -1,5 +1,7 @@
 #include "libkv/frontend/answers.h"
 
+#include "libkv/protocol/messages/detail_codes.h"
+
 namespace kv {
 
 namespace {
@@ -42,7 +44,7 @@ ErrorKind kind_of(Answer answer) {
 }  // namespace
 
 Error error_of(Answer answer, const std::string& detail) {
-  return {kind_of(answer), detail.empty() ? in_words(answer) : detail};
+  return {kind_of(answer), detail.empty() ? in_words(answer) : detail, code_of(answer, detail)};
 }
 
 Error error_of_read(Answer answer, const std::string& detail) {

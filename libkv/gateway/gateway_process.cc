@@ -68,10 +68,12 @@ Status serve_as_gateway(const std::string& name, const std::string& section,
   };
   const size_t descriptors = raise_descriptor_limit();
   const size_t kept = std::min<size_t>(descriptors / 2, 256);  // For the cluster's connections.
-  GatewayProcess process{settings,           session, log, signals.get(), hangup.get(),
-                         descriptors - kept, announce};
+  GatewayProcess process{settings,     session,
+                         log,          signals.get(),
+                         hangup.get(), descriptors - kept,
+                         announce,     flags.daemon.only_checks};
   KV_TRY(serve(process));
-  log.info("stopped");
+  if (!flags.daemon.only_checks) log.info("stopped");
   return {};
 }
 

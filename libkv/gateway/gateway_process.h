@@ -27,6 +27,8 @@ struct GatewayProcess {
   size_t connections_possible = 0;
   /// Logs the endpoints, and tells whoever has started the gateway that it is ready.
   std::function<Status(const std::vector<std::string>&)> announce;
+  /// With --check, the gateway returns before it listens.
+  bool only_checks = false;
 
   /// Returns a second client of the same cluster, for another thread.
   std::shared_ptr<Client> make_client() const;

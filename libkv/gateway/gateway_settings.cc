@@ -54,6 +54,24 @@ Status check_gateway_key(const Settings& settings) {
   return {};
 }
 
+Status check_gateway_is_closed(const Settings& settings, const std::string& section,
+                               const std::string& secret_setting) {
+  if (!settings.has("client.secret_key") || settings.has(section + "." + secret_setting) ||
+      settings.flag(section + ".allow_local_users"))
+    return {};
+  const std::vector<std::string> endpoints = settings.endpoints(section + ".listen");
+  const auto open = std::ranges::find_if(
+      endpoints, [](const std::string& endpoint) { return endpoint.starts_with("tcp:"); });
+  if (open == endpoints.end()) return {};
+  return fail(ErrorKind::invalid,
+              "at " + *open +
+                  ", every user of this host could reach the data with this client's key: set " +
+                  secret_setting + " in [" + section +
+                  "], or admit them all with allow_local_users = true there or "
+                  "KV_ALLOW_LOCAL_USERS=true; see kv-" +
+                  section + "(8)");
+}
+
 Result<GatewaySettings> gateway_settings(const Settings& settings, const std::string& section,
                                          const std::string& secret_setting) {
   const auto too_low = [&](const char* name, const char* least) {

@@ -26,6 +26,11 @@ Result<GatewaySettings> gateway_settings(const Settings& settings, const std::st
 /// cluster's key without a client's key, or a client's key with an ipc endpoint. Errors: invalid.
 Status check_gateway_key(const Settings& settings);
 
+/// Refuses settings with which every user of this host could use the client's key, unless they
+/// allow that. The arguments are those of gateway_settings(). Errors: invalid.
+Status check_gateway_is_closed(const Settings& settings, const std::string& section,
+                               const std::string& secret_setting);
+
 /// Reads a file that a setting names. Errors: invalid, whatever went wrong, so that a service
 /// manager does not restart the daemon in vain.
 Result<std::string> read_setting_file(const std::string& path, size_t bytes_max);

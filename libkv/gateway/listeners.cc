@@ -48,8 +48,11 @@ Status listen_at_path(const std::string& endpoint, const std::string& path,
   return {};
 }
 
-Status listen_at_port(const std::string& endpoint, const std::string& place,
-                      const std::string& objection, std::vector<Listener>* listeners) {
+constexpr size_t kSchemeBytes = 6;
+using Addresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
+
+Result<Addresses> allowed_addresses(const std::string& endpoint, const std::string& objection) {
+  const std::string place = endpoint.substr(kSchemeBytes);
   const size_t colon = place.rfind(':');
   std::string host = place.substr(0, colon);
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
@@ -60,13 +63,19 @@ Status listen_at_port(const std::string& endpoint, const std::string& place,
   if (const int failed = ::getaddrinfo(host == "*" ? nullptr : host.c_str(),
                                        place.substr(colon + 1).c_str(), &hints, &found))
     return fail(ErrorKind::unavailable, endpoint + ": " + ::gai_strerror(failed));
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
+  Addresses addresses(found, ::freeaddrinfo);
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next)
     if (!objection.empty() && !is_loopback_address(each->ai_addr))
       return fail(ErrorKind::invalid, std::string(endpoint).append(": ").append(objection));
+  return addresses;
+}
+
+Status listen_at_port(const std::string& endpoint, const std::string& objection,
+                      std::vector<Listener>* listeners) {
+  KV_ASSIGN(const Addresses addresses, allowed_addresses(endpoint, objection));
   const size_t before = listeners->size();
   int error = 0;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+  for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
     Descriptor socket = bound_socket(each->ai_addr, each->ai_addrlen);
     error = errno;
     // A name may have addresses that this host lacks, as `localhost` has where IPv6 is off.
@@ -82,14 +91,19 @@ Status listen_at_port(const std::string& endpoint, const std::string& place,
 
 Result<std::vector<Listener>> listen_at(const std::vector<std::string>& endpoints,
                                         const std::string& objection) {
-  constexpr size_t kSchemeBytes = 6;
   std::vector<Listener> listeners;
   for (const std::string& endpoint : endpoints) {
     const std::string place = endpoint.substr(kSchemeBytes);
     KV_TRY(endpoint.starts_with("ipc://") ? listen_at_path(endpoint, place, &listeners)
-                                          : listen_at_port(endpoint, place, objection, &listeners));
+                                          : listen_at_port(endpoint, objection, &listeners));
   }
   return listeners;
+}
+
+Status check_listening(const std::vector<std::string>& endpoints, const std::string& objection) {
+  for (const std::string& endpoint : endpoints)
+    if (!endpoint.starts_with("ipc://")) KV_TRY(allowed_addresses(endpoint, objection));
+  return {};
 }
 
 Descriptor accept_from(const Listener& listener) {

@@ -21,6 +21,8 @@ struct Listener {
 /// unavailable (the host does not have the address yet), io.
 Result<std::vector<Listener>> listen_at(const std::vector<std::string>& endpoints,
                                         const std::string& objection);
+/// Makes the checks of listen_at() that need no socket.
+Status check_listening(const std::vector<std::string>& endpoints, const std::string& objection);
 
 /// Returns a connection that does not block, or an invalid descriptor if none is waiting. A TCP
 /// connection sends at once, and notices a peer that has vanished.

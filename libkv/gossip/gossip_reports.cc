@@ -15,6 +15,8 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   static constexpr Verb kVerbs[] = {
       {"status",
        [](GossipService& service, Instant at) { return Result<Report>(service.status(at)); }},
+      {"settings", [](GossipService& service,
+                      Instant) { return Result<Report>(service.identity_.settings()); }},
       {"known-members", [](GossipService& service, Instant) { return service.known_members(); },
        Answer::io},
       {"founder",

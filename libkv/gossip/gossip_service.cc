@@ -175,9 +175,9 @@ struct GossipService::Receiver {
   void on(msg::Introduce&& introduce) {
     MemberInfo self = service.self_;
     self.store_id = service.directory_.store_id();
-    service.outbox_.add(from,
-                        msg::Introduced{introduce.id, self, service.directory_.cluster(),
-                                        service.spread_.epoch(), service.identity_.process()});
+    service.outbox_.add(from, msg::Introduced{introduce.id, self, service.directory_.cluster(),
+                                              service.spread_.epoch(), service.identity_.process(),
+                                              service.board_.release()});
   }
   void on(msg::Hello&& hello) {
     service.outbox_.add(

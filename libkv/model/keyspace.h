@@ -77,17 +77,4 @@ inline std::string read_only_text(const std::string& name) {
          " --read-write allows writes again";
 }
 
-/// A write that would exceed a keyspace's `bytes_max` is answered *denied*, which no released
-/// client retries. This phrase tells it from other denials. On the wire: never change.
-inline constexpr std::string_view kSizeLimitReached = " has reached its size limit";
-/// Returns the message for such a write.
-inline std::string size_limit_text(const Keyspace& keyspace) {
-  return "keyspace " + keyspace.name + std::string(kSizeLimitReached) + " of " +
-         std::to_string(keyspace.bytes_max) + " bytes: delete keys, or raise it with kv-keyspace " +
-         "alter " + keyspace.name + " --bytes-max SIZE";
-}
-inline bool is_size_limit_text(std::string_view detail) {
-  return detail.find(kSizeLimitReached) != std::string_view::npos;
-}
-
 }  // namespace kv

@@ -15,8 +15,9 @@ class RecentTimes {
   struct Sum {
     uint64_t count = 0;
     Duration total{};
-    /// Three quarters of the slices with measurements have at least this mean, so short pauses do
-    /// not raise it. Zero if those slices cover less than three seconds.
+    /// Three quarters of the slices with measurements have at least this mean, so one pause does
+    /// not raise it. In that mean each duration is weighted by its length, so that many quick
+    /// answers hide no pauses that recur. Zero if those slices cover less than three seconds.
     Duration lasting{};
     Duration mean() const { return count == 0 ? Duration() : total / static_cast<int64_t>(count); }
   };
@@ -28,6 +29,8 @@ class RecentTimes {
     if (slice.number != number) slice = {number};
     slice.count += count;
     slice.total += total;
+    const auto length = static_cast<double>(total.count());
+    if (count > 0) slice.squares += length * length / static_cast<double>(count);
   }
 
   Sum of(Instant now) const {
@@ -38,7 +41,8 @@ class RecentTimes {
       if (slice.count == 0 || number_of(now) - slice.number >= int64_t{kSlices}) continue;
       sum.count += slice.count;
       sum.total += slice.total;
-      means[used++] = slice.total / static_cast<int64_t>(slice.count);
+      means[used++] = Duration(static_cast<int64_t>(
+          slice.squares / std::max(static_cast<double>(slice.total.count()), 1.0)));
     }
     if (used < kLastingSlicesMin) return sum;
     // The unused places hold zero, and sort first.
@@ -56,6 +60,7 @@ class RecentTimes {
     int64_t number = 0;
     uint64_t count = 0;
     Duration total{};
+    double squares = 0;  ///< The sum of the durations' squares.
   };
   static int64_t number_of(Instant now) { return now.time_since_epoch() / kSliceLength; }
 

@@ -72,6 +72,7 @@ Report engine_report(const EngineStats& stats, const ProcessMemory& process) {
       .set("written", written_of(stats))
       .set("amplification", amplification_of(stats))
       .set("refusing", stats.refusing)
+      .set("lacks_space", stats.lacks_space)
       .set("damaged_at_open", stats.damaged_at_open)
       .set("compaction", Report::object()
                              .set("share", stats.compaction_share)

@@ -92,6 +92,7 @@ class NodeService final : public LoopHandler, private ReplicaAnswers, private Re
   void accept_loss(const Report& arguments);
   void on_frame_of_another_cluster(PeerId from, const Frame& frame);
   void on_ask(PeerId from, const msg::Ask& ask);
+  void tell_settings(PeerId from, const msg::Ask& ask);
   void tell_status(PeerId from, const msg::Ask& ask);
   void on_compact(PeerId from, const msg::Ask& ask);
   Report size_limits() const;

@@ -41,7 +41,7 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
       {"status", &NodeService::tell_status},   {"explain", &NodeService::explain},
       {"roots", &NodeService::tell_roots},     {"verify", &NodeService::on_verify},
       {"compact", &NodeService::on_compact},   {"accept-loss", &NodeService::on_accept_loss, true},
-      {"vouch", &NodeService::on_vouch, true},
+      {"vouch", &NodeService::on_vouch, true}, {"settings", &NodeService::tell_settings},
   };
   const Verb* verb = find_verb(kVerbs, ask.verb);
   if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-node", ask));
@@ -50,6 +50,10 @@ void NodeService::on_ask(PeerId from, const msg::Ask& ask) {
         from, msg::Told{ask.id, Answer::invalid, "its kv-node is displaced or declared dead", {}});
   }
   (this->*verb->handler)(from, ask);
+}
+
+void NodeService::tell_settings(PeerId from, const msg::Ask& ask) {
+  outbox_.add(from, msg::Told{ask.id, Answer::ok, "", watch_.identity().settings()});
 }
 
 void NodeService::tell_status(PeerId from, const msg::Ask& ask) {

@@ -42,7 +42,7 @@ std::string EndpointCheck::why_displaced(Instant now) const {
   if (has_rival(now))
     return "another process answers as member " + number + " at " + mapped_ +
            ", the address in the cluster map: stop one of the two";
-  if (configured_ == mapped_)
+  if (cannot_reach_itself(now))
     return "its address " + mapped_ +
            " does not lead to it: correct the host name or the route, or stop it if it is a clone "
            "of member " +

@@ -45,6 +45,10 @@ class EndpointCheck {
   bool is_displaced() const;
   /// True if another process has lately answered as this member.
   bool has_rival(Instant now) const;
+  /// True if it is displaced only because its own address does not lead to it.
+  bool cannot_reach_itself(Instant now) const {
+    return is_displaced() && !has_rival(now) && configured_ == mapped_;
+  }
   /// The fault and its cure, for a log or a report. REQUIRES: is_displaced().
   std::string why_displaced(Instant now) const;
 

@@ -148,9 +148,8 @@ struct RepairService::Receiver {
       Report (Receiver::*handler)(const Report& arguments);
     };
     static constexpr Verb kVerbs[] = {
-        {"status", &Receiver::status},
-        {"proofs", &Receiver::proofs},
-        {"repair", &Receiver::compare_now},
+        {"status", &Receiver::status},   {"settings", &Receiver::settings},
+        {"proofs", &Receiver::proofs},   {"repair", &Receiver::compare_now},
         {"purge", &Receiver::purge_now},
     };
     const Verb* verb = find_verb(kVerbs, ask.verb);
@@ -159,6 +158,7 @@ struct RepairService::Receiver {
                         msg::Told{ask.id, Answer::ok, "", (this->*verb->handler)(ask.arguments)});
   }
   Report status(const Report&) { return service.status(now); }
+  Report settings(const Report&) { return service.watch_.identity().settings(); }
   Report proofs(const Report&) { return service.proofs(now); }
   Report purge_now(const Report& arguments) {
     Purger& purger = service.purger_;

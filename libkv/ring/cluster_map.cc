@@ -57,7 +57,8 @@ const MemberInfo* ClusterMap::member(MemberNumber number) const {
 }
 
 const char* to_string(ClientRole role) {
-  return role == ClientRole::read ? "read" : role == ClientRole::write ? "write" : "admin";
+  constexpr std::array kNames = {"read", "write", "admin", "monitor"};
+  return kNames.at(static_cast<size_t>(role));
 }
 
 uint64_t key_fingerprint(const std::string& key) {

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -111,8 +112,14 @@ struct Placement {
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
-/// On disk and on the wire: never change. Each may what those before it may.
-enum class ClientRole : uint8_t { read = 0, write = 1, admin = 2 };
+/// On disk and on the wire: never change.
+enum class ClientRole : uint8_t { read = 0, write = 1, admin = 2, monitor = 3 };
+/// Each role may do all that those before it may. A monitor sees no key or value.
+inline constexpr std::array kClientRoles = {ClientRole::monitor, ClientRole::read,
+                                            ClientRole::write, ClientRole::admin};
+constexpr bool allows(ClientRole role, ClientRole needed) {
+  return needed == ClientRole::monitor || (role != ClientRole::monitor && role >= needed);
+}
 const char* to_string(ClientRole role);  ///< `read`, …
 
 /// A client that may connect over tcp.
@@ -152,8 +159,7 @@ struct ClusterMap {
   std::vector<uint64_t> revoked_keys = {};
   static constexpr size_t kRevokedKeysMax = 1024;
   /// All members have been seen to run at least this release (gossip/machines/map_upgrade.h). A
-  /// feature that the previous release would misread must wait for it. While such a
-  /// feature is in use, it must also keep this from falling, and older members from joining.
+  /// feature that the previous release would misread must wait for it, and raise release_needed().
   Release release = kOwnRelease;
 
   uint32_t partitions() const { return 1u << partition_bits; }
@@ -163,6 +169,12 @@ struct ClusterMap {
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
   bool has_revoked(const std::string& key) const;
+  bool has_monitors() const {
+    return std::ranges::count(clients, ClientRole::monitor, &ClientAccess::role) > 0;
+  }
+  /// Returns the oldest release that can read this map. `release` does not fall below it, and older
+  /// members cannot join.
+  Release release_needed() const { return has_monitors() ? Release{7} : kOldestServedRelease; }
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }

@@ -215,6 +215,10 @@ Status check_clients(const ClusterMap& map) {
     names.push_back(client.name);
     keys.push_back(client.key);
   }
+  if (map.has_monitors() && map.release < map.release_needed())
+    return fail(ErrorKind::invalid,
+                "the role monitor needs release 0.7 on all members: upgrade those that kv-status "
+                "shows with an older one, and start those that are down");
   if (has_duplicate(names)) return breach("two clients of one name");
   if (has_duplicate(keys)) return breach("two clients of one key");
   return {};

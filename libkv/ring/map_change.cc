@@ -465,6 +465,8 @@ Result<ClusterMap> with_client(const ClusterMap& map, const ClientAccess& client
   if (client.role == ClientRole::admin && !client.keyspaces.empty())
     return refusal(
         "an admin cannot be limited to keyspaces, because an admin can change the access list");
+  if (client.role == ClientRole::monitor && !client.keyspaces.empty())
+    return refusal("a monitor reads no keys, so it cannot be limited to keyspaces");
   next.clients.push_back(client);
   KV_TRY(check(next));
   return next;
@@ -478,9 +480,10 @@ Result<ClusterMap> with_altered_client(const ClusterMap& map, const std::string&
   if (client == next.clients.end()) return refusal("there is no client " + name);
   client->role = role.value_or(client->role);
   if (keyspaces) client->keyspaces = *keyspaces;
-  if (client->role == ClientRole::admin && !client->keyspaces.empty())
-    return refusal(
-        "an admin cannot be limited to keyspaces: use another --role, or --all-keyspaces");
+  if ((client->role == ClientRole::admin || client->role == ClientRole::monitor) &&
+      !client->keyspaces.empty())
+    return refusal(std::string(client->role == ClientRole::admin ? "an admin" : "a monitor") +
+                   " cannot be limited to keyspaces: use another --role, or --all-keyspaces");
   for (const std::string& keyspace : client->keyspaces)
     if (keyspaces && map.keyspace(keyspace) == nullptr)
       return refusal("there is no keyspace " + keyspace);

@@ -29,15 +29,12 @@ std::vector<std::string> differences(const MemberInfo& own, const MemberInfo& ma
   return found;
 }
 
-std::string changed_labels(const std::vector<std::string>& differences) {
+std::string changed_labels(const Labels& own, const Labels& mapped) {
   std::string labels;
-  for (const std::string& text : differences) {
-    const std::string name = text.substr(0, text.find(' '));
-    if (name != "dc" && name != "rack" && name != "host") continue;
-    const size_t value = text.find('"') + 1;
-    labels.append(labels.empty() ? "" : " ").append(name).append("=");
-    labels.append(text, value, text.find('"', value) - value);
-  }
+  for (const auto& [name, label] :
+       {std::pair("dc=", &Labels::dc), {"rack=", &Labels::rack}, {"host=", &Labels::host}})
+    if (!(own.*label).empty() && own.*label != mapped.*label)
+      labels.append(labels.empty() ? "" : " ").append(name).append(own.*label);
   return labels;
 }
 

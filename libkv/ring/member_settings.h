@@ -13,7 +13,7 @@ namespace kv {
 /// leave out does not count.
 std::vector<std::string> differences(const MemberInfo& own, const MemberInfo& mapped);
 
-/// Returns the member's own values of the labels among such differences, as in `dc=dc2 host=h3`.
-std::string changed_labels(const std::vector<std::string>& differences);
+/// Returns the member's own values of the labels that differ, as in `dc=dc2 host=h3`.
+std::string changed_labels(const Labels& own, const Labels& mapped);
 
 }  // namespace kv

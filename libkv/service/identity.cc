@@ -19,6 +19,7 @@ Identity::Identity(Environment& environment, DaemonKind daemon, const MemberInfo
                    const Transport& transport, Outbox& outbox, Peers& peers)
     : clock_(environment.clock),
       log_(environment.log),
+      settings_(environment.settings),
       daemon_(daemon),
       self_(self.number),
       configured_(self.endpoint(daemon)),
@@ -160,8 +161,20 @@ bool Identity::leads_elsewhere(MemberNumber member) const {
   return found != misrouted_.end() && clock_.now() - found->second.at < kAvoidFor;
 }
 
+Report Identity::settings() const {
+  Report report = Report::object();
+  for (const RunningSetting& each : settings_)
+    report.set(each.name, Report::object().set("value", each.value).set("from", each.origin));
+  return report;
+}
+
 void Identity::report(Instant now, Report* status) const {
   if (is_displaced()) status->set("displaced", why_displaced(now));
+  status->set("cannot_reach_itself", check_.cannot_reach_itself(now));
+  Report shared = Report::object();
+  for (const RunningSetting& each : settings_)
+    if (each.must_agree) shared.set(each.name, each.value);
+  status->set("shared_settings", std::move(shared));
   const auto add = [&](const char* name, const Mistakes& mistakes, const char* other) {
     Report list = Report::array();
     for (const auto& [meant, mistake] : mistakes)

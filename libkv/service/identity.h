@@ -59,8 +59,10 @@ class Identity {
 
   /// Adds `displaced`, `misrouted`, `misaddressed`, `has_clone`, `strangers` and `other_key` to a
   /// status, as far as there are any. It also adds what all daemons report about their log and
-  /// their limit on connections.
+  /// their limit on connections, and the settings on which all members must agree.
   void report(Instant now, Report* status) const;
+  /// Returns the answer to the verb `settings`.
+  Report settings() const;
 
  private:
   struct Mistake {
@@ -78,6 +80,7 @@ class Identity {
 
   Clock& clock_;
   Log& log_;
+  const std::vector<RunningSetting> settings_;
   const DaemonKind daemon_;
   const MemberNumber self_;
   const std::string configured_;

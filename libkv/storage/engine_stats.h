@@ -63,6 +63,7 @@ struct EngineStats {
   double compaction_share = 1;    ///< Of the time, that they had last.
   bool compaction_rests = false;  ///< Until next_wake(), or sooner.
   std::string refusing;           ///< Why no write is taken just now; empty: they are.
+  bool lacks_space = false;       ///< That reason is a lack of disk space.
   uint64_t damaged_at_open = 0;   ///< Places in log and tables; only the log's events name them.
   uint64_t damaged_in_jobs = 0;   ///< Compactions that have met a broken block.
   uint64_t write_rate = 0;  ///< Bytes a second to which writers are slowed now; 0: they are not.

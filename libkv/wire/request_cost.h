@@ -40,8 +40,4 @@ std::optional<size_t> served_bytes(const ClientReply& reply);
 /// Returns the reply of the request's kind that refuses it.
 ClientReply refusal_to(const ClientMessage& request, Answer answer, std::string detail);
 
-/// The detail of *busy* begins with this if the coordinator works, but has too much to do. On the
-/// wire: never change.
-inline constexpr char kOverloaded[] = "overloaded: ";
-
 }  // namespace kv

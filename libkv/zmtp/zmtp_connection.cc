@@ -8,7 +8,6 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include "libkv/zmtp/key_rejection.h"
 #include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
@@ -30,20 +29,22 @@ bool is_client_type(BytesView socket_type) {
 
 /// The reason is a status code of ZAP (net/zmq_door.h).
 Error refusal(BytesView reason) {
-  if (reason == "400") return {ErrorKind::denied, kKeyRejected};
+  if (reason == "400")
+    return {ErrorKind::denied, "the peer does not let this key in", ErrorCode::key_rejected};
   if (reason == "500")
     return {ErrorKind::unavailable, "the peer cannot check keys until it has the cluster map"};
   return {ErrorKind::denied, "the peer refuses: " + shown_zmtp_text(reason)};
 }
 
-/// A server that wants a key also resets, because it leaves the client's READY unread.
+/// A daemon resets the connections that are over its limit (net/zmq_door.h). One that wants a key
+/// also resets, because it leaves the client's READY unread.
 std::string reset_hint(bool has_key) {
-  return kHandshakeReset +
+  return ", which may have reached its limit on connections" +
          std::string(has_key ? "" : ", or which may want a key: see kv-access(1)");
 }
 
 Error late() {
-  return Error{ErrorKind::unavailable, "no answer in time"};
+  return Error{ErrorKind::unavailable, "no answer in time", ErrorCode::timed_out};
 }
 
 }  // namespace
@@ -112,7 +113,7 @@ std::unique_ptr<ZmtpConnection> ZmtpConnection::accept(Endpoint endpoint, Stream
 }
 
 tl::unexpected<Error> ZmtpConnection::broken(Error error) {
-  if (!broken_) broken_ = Error{error.kind, endpoint_ + ": " + error.what};
+  if (!broken_) broken_ = Error{error.kind, endpoint_ + ": " + error.what, error.code};
   return fail(*broken_);
 }
 
@@ -251,13 +252,17 @@ Status ZmtpConnection::read_some() {
     std::string why = got < 0 ? std::strerror(errno) : "the connection was closed by the peer";
     // A server that does not let a client in says nothing.
     const bool was_open = stage_ == Stage::nothing || side_ == Side::router;
-    if (is_reset && !was_open && is_tcp())
+    ErrorCode code = ErrorCode::none;
+    if (is_reset && !was_open && is_tcp()) {
       why += reset_hint(static_cast<bool>(curve_));
-    else if (stage_ == Stage::welcome)
-      why += kHelloRefused;
-    else if (!was_open && endpoint_.starts_with("tcp:"))
+      code = ErrorCode::connection_reset;
+    } else if (stage_ == Stage::welcome) {
+      why += ", which may not know this key: check the cluster key";
+      code = ErrorCode::hello_refused;
+    } else if (!was_open && endpoint_.starts_with("tcp:")) {
       why += curve_ ? ", which may not know this key" : ", which may want a key: see kv-access(1)";
-    return broken({ErrorKind::unavailable, std::move(why)});
+    }
+    return broken({ErrorKind::unavailable, std::move(why), code});
   }
   input_.filled(static_cast<size_t>(got));
   return {};

@@ -14,7 +14,6 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/transport/endpoint.h"
-#include "libkv/zmtp/key_rejection.h"
 #include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
@@ -57,13 +56,18 @@ timeval time_left(Clock& clock, Instant deadline) {
 }
 
 tl::unexpected<Error> cannot_connect(const Endpoint& endpoint, int code) {
-  // A full backlog and an unanswered SYN come back as these once SO_SNDTIMEO has passed.
-  const bool late = code == EAGAIN || code == EINPROGRESS || code == ETIMEDOUT;
   const ErrorKind kind =
       code == EACCES || code == EPERM ? ErrorKind::denied : ErrorKind::unavailable;
-  return fail(kind, endpoint +
-                        ": cannot connect: " + (late ? "no answer in time" : std::strerror(code)) +
-                        (code == ECONNRESET ? kHandshakeReset : ""));
+  const std::string start = endpoint + ": cannot connect: ";
+  // A full backlog and an unanswered SYN come back as these once SO_SNDTIMEO has passed.
+  if (code == EAGAIN || code == EINPROGRESS || code == ETIMEDOUT)
+    return fail(kind, start + "no answer in time", ErrorCode::timed_out);
+  const std::string text = start + std::strerror(code);
+  if (code == ECONNRESET)
+    return fail(kind, text + ", which may have reached its limit on connections",
+                ErrorCode::connection_reset);
+  const bool is_refused = code == ECONNREFUSED || code == ENOENT;
+  return fail(kind, text, is_refused ? ErrorCode::connection_refused : ErrorCode::none);
 }
 
 /// connect() as POSIX has it: interrupted, it goes on by itself and is waited for. 0 or the errno.

@@ -58,6 +58,12 @@ create_databases() {
   done
 }
 
+# Returns true if the gateway has a client's key, and the user has not chosen who may use it.
+is_open_to_local_users() { # KIND
+  [[ -e $cluster/gateway-$1/client.toml ]] &&
+    ! grep -qsE "^$1\.(password_file|token_file|allow_local_users)=" "$cluster/settings"
+}
+
 start_gateways() {
   local kind program units=()
   local -x KV_ENDPOINT
@@ -67,6 +73,8 @@ start_gateways() {
     require_program program "kv-$kind"
     add_gateway_client "$kind" || return 1
     write_gateway "$kind"
+    ! is_open_to_local_users "$kind" ||
+      say "every user of this machine can reach this throwaway cluster's data through kv-$kind"
     [[ $kind != redis ]] || create_databases || return 1
     units+=("$kind/kv-$kind")
   done

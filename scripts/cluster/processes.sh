@@ -112,6 +112,7 @@ exec_daemon() {
   local files descriptor namespace enter=()
   unit_files files "$1"
   unset KV_ENDPOINT # A gateway's coordinators are in its kv.toml.
+  ! is_open_to_local_users "${1%/*}" || export KV_ALLOW_LOCAL_USERS=true
   exec 3>"$files.ready" </dev/null >>"$files.log" 2>&1
   for descriptor in /proc/self/fd/*; do
     descriptor=${descriptor##*/}

@@ -22,6 +22,7 @@ setup() {
   mock systemctl <<'END'
 case $1 in
   restart) echo "$2" >>calls && [[ $2 != "${FAILING_UNIT-}" ]] ;;
+  show) [[ $3 != Environment ]] || cat "$5.variables" ;;
   is-active | is-enabled) grep -qx "$3.service" running ;;
   list-units)
     while read -r unit; do
@@ -34,7 +35,8 @@ END
   mock kv-member <<<'echo list >>calls; echo "[{\"member\": 1}, {\"member\": 2}]"'
   mock kv-wait <<<'echo settled >>calls'
   mock kv-status <<<'echo "{\"members\": [{\"member\": 1, \"too_old\": ${TOO_OLD-false}}]}"'
-  mock kv-can-stop <<<'exit "${CAN_STOP_EXIT-0}"'
+  mock kv-node <<<'! grep -q wrong "$2"'
+  mock kv-can-stop <<<'echo "$*" >asked; exit "${CAN_STOP_EXIT-0}"'
 }
 
 add_member_2() {
@@ -101,4 +103,27 @@ assert_calls() {
   TOO_OLD=true assert_exit 1 kv-rolling-restart 2
   assert_message 'a release before 0.6.0 runs on member 1'
   assert_file_empty calls
+}
+
+@test "nothing is restarted if a unit would refuse its settings, and all such units are named" {
+  add_member_2
+  touch etc/http-monitor.toml etc/redis-shop.toml etc/redis-stopped-one.toml
+  mock kv-http <<<'[[ $KV_ALLOW_LOCAL_USERS == true ]]'
+  cp bin/kv-http bin/kv-redis
+  KV_ALLOW_LOCAL_USERS=true assert_exit 1 kv-rolling-restart
+  assert_equal "$(grep -o '[^ ]* would not start' err | cut -d ' ' -f 1 | xargs)" 'kv-http@monitor kv-redis@shop'
+  assert_exit 1 kv-rolling-restart --check
+  grep -q 'kv-redis@stopped-one would not start' err
+  echo 'A=b KV_ALLOW_LOCAL_USERS=true' | tee kv-http@monitor.service.variables >kv-redis@shop.service.variables
+  echo wrong >etc/member-2.toml
+  assert_exit 1 kv-rolling-restart
+  grep -q 'kv-node@2 would not start' err
+  assert_calls list list
+  : >etc/member-2.toml
+  assert_exit 0 kv-rolling-restart
+}
+
+@test "--allow-outage is passed to kv-can-stop" {
+  kv-rolling-restart --with true --allow-outage dc2 --allow-outage dc3 1
+  assert_equal "$(<asked)" '--allow-outage dc2 --allow-outage dc3 1'
 }

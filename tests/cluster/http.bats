@@ -222,7 +222,7 @@ load http
     assert_message "the client's key and role would not apply"
   done
   assert [ -s "$KV_KEY_FILE" ]
-  start_gateway http kv-http --config reader.toml --listen "tcp://127.0.0.1:$port"
+  KV_ALLOW_LOCAL_USERS=true start_gateway http kv-http --config reader.toml --listen "tcp://127.0.0.1:$port"
   expect 200 /v1/default/a
   put 403 /v1/default/a 2
   assert_equal "$(kv-get a)" 1

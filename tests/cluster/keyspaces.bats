@@ -8,7 +8,7 @@ load commands
   start_cluster 3 --partitions 8
   assert_exit 0 kv-keyspace create carts --n 2 --r 1 --w 2 --strict
   run cat out
-  assert_line --index 0 --regexp '^NAME +KIND +N +R +W +STRICT +CREATED$'
+  assert_line --index 0 --regexp '^NAME +KIND +N +R +W +STRICT +CREATED-EPOCH$'
   assert_line --index 1 --regexp '^carts +ap +2 +1 +2 +yes +2$'
   # Every coordinator knows it already.
   for member in 1 2 3; do

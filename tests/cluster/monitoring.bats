@@ -1,156 +1,148 @@
 #!/usr/bin/env bats
-# Metrics, alert rules and the dashboard, with promtool and a real Prometheus.
+# What kv tells an operator is true for their data centre, and monitoring opens no data.
 
 load gateways
 
-root=$BATS_TEST_DIRNAME/../..
-
-metric_is() {
-  kv-metrics | grep -qxF "$1 $2"
+# endpoints_of MEMBER…: prints the list of these members' coordinators.
+endpoints_of() {
+  kv-status --json | jq -r --argjson wanted "[$(tr ' ' , <<<"$*")]" \
+    '[.members[] | select(.member | IN($wanted[])).endpoint] | join(",")'
 }
 
-# The sum of the series whose line begins with the text.
-sum_of() {
-  kv-metrics | awk -v start="$1" 'index($0, start) == 1 { sum += $NF } END { print sum + 0 }'
+# start_keyed_http NAME [OPTION…]: starts a kv-http with NAME.toml. Sets `url`.
+start_keyed_http() {
+  port=$(free_port)
+  url=http://127.0.0.1:$port
+  start_gateway "$1" env -u KV_KEY_FILE -u KV_ENDPOINT kv-http --config "$1.toml" --listen "tcp://127.0.0.1:$port" "${@:2}"
 }
 
-# True if Prometheus answers the query with a number.
-has_data() {
-  curl -fsS "$prometheus/api/v1/query" --data-urlencode "query=$1" |
-    jq -e 'any(.data.result[]; .value[1] != "NaN")' >/dev/null
+status_of() {
+  curl -s -o response -w '%{http_code}' "$@"
 }
 
-@test "docs/metrics.md is the table's, and each alert has a test and a recipe" {
-  kv-metrics --describe | diff - "$root/docs/metrics.md"
-  local name
-  while read -r name; do
-    grep -qx " *- alertname: $name" "$BATS_TEST_DIRNAME/http/alerts_test.yml" || fail "$name has no test"
-  done < <(sed -n 's/^ *- alert: //p' "$root/monitoring/kv-alerts.yml")
-  sed -n 's/^## //p' "$root/docs/troubleshooting.md" | tr 'A-Z ' a-z- >anchors
-  while read -r name; do
-    grep -qx -- "$name" anchors || fail "troubleshooting.md has no recipe $name"
-  done < <(sed -n 's/^ *runbook_url: .*troubleshooting.md#//p' "$root/monitoring/kv-alerts.yml")
-  while read -r name; do
-    grep -qE "^\| \`(${name}|${name%_*})\`" "$root/docs/metrics.md" || fail "there is no metric $name"
-  done < <(grep -ohE 'kv_[a-z_]+' "$root"/monitoring/kv-* | sort -u)
+has_finding() {
+  kv-status --json | jq -e --arg code "$1" 'any(.findings[]; .code == $code)'
 }
 
-# bats test_tags=prometheus
-@test "promtool accepts the alert rules, and their tests pass" {
-  promtool check rules "$root/monitoring/kv-alerts.yml"
-  promtool test rules "$BATS_TEST_DIRNAME/http/alerts_test.yml"
+@test "each data centre has its own verdict, /health and protection" {
+  start_cluster 4 --dc 2 --partitions 8 --encrypted
+  kv-keyspace create app --placement dc1=2,dc2=1 --r local-quorum --w local-quorum
+  kv-wait --settled --timeout 60s
+  local dc urls=()
+  for dc in dc1 dc2; do
+    kv-access add "in-$dc" --role monitor --dc "$dc" >"$dc.toml"
+    start_keyed_http "$dc"
+    urls+=("$url")
+  done
+  assert_exit 1 kv-can-stop 2
+  grep 'for the clients of data centre dc2, .*--allow-outage dc2' err
+  assert_exit 1 kv-can-stop 2 --allow-outage dc1
+  assert_exit 2 kv-can-stop 2 --allow-outage dc9
+  assert_exit 0 kv-can-stop 2 --allow-outage dc2 --json
+  assert_equal "$(<out)" '[]'
+
+  local near=("$(endpoints_of 1 3)" "$(endpoints_of 4)")
+  kv-cluster stop 2
+  await 60 eval '[[ $(status_of "${urls[1]}/health") == 503 ]]'
+  assert_equal "$(status_of "${urls[0]}/health") $(cut -d : -f 1 response)" '200 degraded'
+  assert_exit 3 kv-status --check
+  grep 'for the clients of data centre dc2, reads fail in 4 and writes in 4 of 8 partitions, in keyspace app' out
+  assert_equal "$(kv-status --json | jq -c '[.findings[] | [.code, .dc, .members]]')" \
+    '[["outage","dc2",[]],["member-down","",[2]]]'
+  seq -f $'k%g\tv' 40 >records
+  KV_ROUTING=false KV_ENDPOINT=${near[0]} kv-put --keyspace app --tsv --timeout 30s <records
+  KV_ROUTING=false KV_ENDPOINT=${near[1]} assert_exit 3 kv-put --keyspace app --tsv --timeout 1s <records
 }
 
-# Grafana shows the last point of a range query, however old it is. A tile without data has the colour
-# of its first threshold.
-@test "no tile of the dashboard stays green without current data" {
-  run jq -c '[.panels[] | select(.type == "stat") |
-    all(.targets[]; .instant and .range == false) and .fieldConfig.defaults.thresholds.steps[0].color != "green"] |
-    unique' "$root/monitoring/kv-dashboard.json"
-  assert_output '[true]'
+@test "a member whose setting differs is named, and kv-config shows what runs" {
+  start_cluster 4 --partitions 8 --encrypted
+  kv-access add watcher --role monitor >watcher.toml
+  sed -i '1i value_bytes_max = 4194304' "$(kv-cluster dir 3)/kv.toml"
+  assert_equal "$(kv-config --member 3 value_bytes_max | xargs)" \
+    'value_bytes_max 1MiB default kv-node,kv-gossip,kv-coordinator,kv-repair'
+  kv-node --config "$(kv-cluster dir 3)/kv.toml" --check
+  KV_VALUE_BYTES_MAX=128MiB assert_exit 2 kv-node --config "$(kv-cluster dir 3)/kv.toml" --check
+  kv-cluster restart 3 kv-node
+  kv-wait --settled --timeout 60s
+  assert_exit 0 kv-config --config watcher.toml --member 3 --json
+  assert_equal "$(jq -r 'select(.name == "value_bytes_max" and .value == "4MiB").daemons[]' out)" kv-node
+  assert_equal "$(jq -r 'select(.name == "node.memory").daemons[]' out) $(grep -c client out)" 'kv-node 0'
+  kv-cluster restart 3
+  await 60 has_finding setting-differs
+  assert_exit 1 kv-status --check
+  grep 'value_bytes_max differs: it is 1MiB on members 1, 2 and 4, and 4MiB on member 3' out
+
+  local release
+  release=$(kv-status --json | jq -r .release)
+  assert_equal "$(kv-status | awk '$1 == 3 { print $NF }')" "$release"
+  kv-metrics | grep -Fx "kv_member_release_info{member=\"3\",release=\"$release\"} 1"
+  kv-cluster stop 3 kv-repair
+  assert_exit 3 kv-config --member 3
+  assert_message 'the settings of kv-repair are missing'
+  assert_exit 2 kv-config --member 9
 }
 
-# bats test_tags=prometheus
-@test "the dashboard's verdict is 'unreachable' once the cluster's metrics are gone" {
-  jq '.panels[] | select(.title == "Verdict")' "$root/monitoring/kv-dashboard.json" >tile
-  assert_equal "$(jq -r '.fieldConfig.defaults.mappings[0].options["3"].text' tile)" unreachable
-  local query
-  query=$(jq '.targets[0].expr | gsub("[$]job"; "kv")' tile)
-  cat >verdict.yml <<END
-tests:
-  - interval: 1m
-    input_series: [{series: 'kv_cluster_health{job="kv"}', values: 0 stale}]
-    promql_expr_test:
-      - {expr: $query, eval_time: 0m, exp_samples: [{labels: '{}', value: 0}]}
-      - {expr: $query, eval_time: 1m, exp_samples: [{labels: '{}', value: 3}]}
-END
-  promtool test rules verdict.yml
-}
-
-# Leaves the metrics of a cluster that has served requests in the file `page`.
-fetch_metrics() {
-  use_http 3
-  kv-keyspace alter "$ap" --bytes-max 1GiB
-  kv-put a 1
-  kv-del b
-  curl -fsS "$url/health"
-  await 20 eval 'curl -fsS "$url/metrics" >page && grep -q ^kv_keyspace_keys page'
-}
-
-@test "released metrics stay, and all listed ones exist" {
-  fetch_metrics
-  kv-metrics --describe | sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' | sort >listed
-  assert_equal "$(grep -vxFf listed "$BATS_TEST_DIRNAME/http/released_metrics.txt")" ''
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -keyout tls.key -out tls.crt
-  start_http tls 30s "certificate_file = '$PWD/tls.crt'" "private_key_file = '$PWD/tls.key'"
-  curl -fsS --cacert tls.crt "https://localhost:$port/health"
-  # These two lists are empty in a small cluster, except while a member is slow.
-  lacks_only_empty_lists() {
-    curl -fsS --cacert tls.crt "https://localhost:$port/metrics" | awk '$2 == "TYPE" { print $3 }' >present
-    grep -vxFf present listed | grep -v '^kv_redis\|_levels_' | xargs >missing.log
-    [[ $(<missing.log) == 'kv_coordinator_silent kv_repair_purges_wait_for' ]]
-  }
-  await 30 lacks_only_empty_lists
-}
-
-# bats test_tags=prometheus
-@test "promtool objects to no new metric" {
-  promtool --version
-  fetch_metrics
-  promtool check metrics <page >objections 2>&1 || true
-  assert_equal "$(awk 'NR == FNR { released[$1]; next } !($1 in released)' \
-    "$BATS_TEST_DIRNAME/http/released_metrics.txt" objections)" ''
-}
-
-@test "metrics count keyspaces, requests of both kinds, failing partitions and voters" {
-  start_cluster 4 --partitions 4
-  kv-keyspace create locks --kind cp
-  seq -f $'k%04g\t12345' 3000 | kv-put --tsv
-  kv-del k0001
-  kv-put --ttl 1ms k0002 brief
-  kv-put --keyspace locks --if-absent a 1
-  assert_exit 5 kv-put --keyspace locks --if-absent a 2
-  await 20 metric_is 'kv_keyspace_keys{keyspace="default"}' 2998
-  await 20 metric_is 'kv_keyspace_bytes{keyspace="default"}' 29980
-  await 20 metric_is 'kv_keyspace_keys{keyspace="locks"}' 1
-  # Each try of a request counts. tests/bench/request_counts checks that a quiet cluster needs no retry.
-  local retries timed conflicts
-  retries=$(($(sum_of 'kv_coordinator_puts{') - 3004))
-  timed=$(sum_of kv_request_duration_seconds_count)
-  conflicts=$(kv-metrics | awk '/outcome="conflict"/ { sum += $2 } END { print sum }')
-  ((timed >= 3004 && timed <= 3004 + retries && conflicts >= 1 && conflicts <= 1 + retries)) ||
-    fail "$timed requests were timed, with $conflicts conflicts and $retries retries"
-  await 20 metric_is kv_cluster_voters_able 3
-  kv-cluster kill 1
-  kv-cluster kill 2
-  await 20 metric_is kv_cluster_health 2
-  await 20 metric_is kv_cluster_voters_able 1
-  (($(sum_of kv_cluster_partitions_unreadable) > 0 && $(sum_of kv_cluster_partitions_unwritable) > 0))
-}
-
-# bats test_tags=prometheus
-@test "Prometheus has data for every query of the dashboard, and a killed member fires its alert" {
-  start_http_cluster 3
-  local listen query
-  listen=127.0.0.1:$(free_port)
-  prometheus=http://$listen
-  sed 's/for: .*/for: 1s/' "$root/monitoring/kv-alerts.yml" >rules.yml
-  cat >prometheus.yml <<END
-global: {scrape_interval: 3s, evaluation_interval: 1s}
-rule_files: [rules.yml]
-scrape_configs: [{job_name: kv, static_configs: [{targets: ['127.0.0.1:$port']}]}]
-END
-  prometheus --config.file=prometheus.yml --web.listen-address="$listen" --storage.tsdb.path=data >prometheus.log 2>&1 3>&- &
+@test "a monitor sees the status, and no key or value" {
+  start_cluster 4 --partitions 8 --encrypted
+  kv-access add watcher --role monitor >watcher.toml
+  assert_exit 2 kv-access add limited --role monitor --keyspace-only default
+  start_keyed_http watcher
+  yes $'secret-key\tsecret-value' | kv-put --tsv 2>/dev/null 3>&- &
   started+=($!)
-  jq -r '.panels[].targets[].expr' "$root/monitoring/kv-dashboard.json" |
-    sed 's/\$job/kv/g; s/\$__rate_interval/1m/g; s/ or vector(3)$//' >queries
-  (($(wc -l <queries) > 20))
-  has_data_under_load() { kv-put a 1 && kv-get a >/dev/null && has_data "$1" 2>/dev/null; }
-  while read -r query; do
-    await 60 has_data_under_load "$query"
-  done <queries
-  run has_data 'ALERTS{alertname="KvMemberDown"}'
-  assert_failure
-  kv-cluster kill 2
-  await 60 has_data 'ALERTS{alertname="KvMemberDown", alertstate="firing", member="2"}'
+  await 60 eval 'timeout 20 kv-top --keys --count 1 | grep secret-key'
+  local command
+  for command in 'kv-get secret-key' kv-scan 'kv-explain secret-key' 'kv-put k v' 'kv-access list'; do
+    assert_exit 7 $command --config watcher.toml
+  done
+  kv-status --config watcher.toml --json >seen
+  kv-top --config watcher.toml --keys --count 1 >>seen
+  kv-metrics --config watcher.toml >>seen
+  curl -fs "$url/metrics" "$url/health" >>seen
+  curl -fs "$url/console/status" | tee -a seen | jq -e '.reads_keys == false and (.members | length) == 4'
+  assert_equal "$(grep -c secret- seen)" 0
+
+  # The gateway has no token, so it stays closed when its role is raised.
+  kv-access alter watcher --role admin
+  kv-get --config watcher.toml secret-key
+  assert_equal "$(status_of "$url/v1/default/secret-key") $(status_of "$url/v1/default/")" '403 403'
+  curl -fs "$url/console/status" | jq -e '.reads_keys == false and .hot_keys == []'
+}
+
+@test "a gateway with a client's key is closed to the local users unless its settings admit them" {
+  start_cluster 1 --partitions 8 --encrypted
+  kv-put k v && kv-keyspace create redis --kind cp
+  kv-access add reader --role read >reader.toml
+  local program check
+  for program in kv-http kv-redis; do
+    for check in '' --check; do
+      assert_exit 2 env -u KV_KEY_FILE timeout 60 "$program" --config reader.toml --listen tcp://127.0.0.1:1 $check
+      grep -E '(token|password)_file in .*allow_local_users' err
+    done
+    env -u KV_KEY_FILE "$program" --config reader.toml --listen "ipc://$PWD/socket" --check
+    env -u KV_KEY_FILE KV_ALLOW_LOCAL_USERS=true "$program" --config reader.toml --check
+    assert_exit 2 env -u KV_KEY_FILE KV_ALLOW_LOCAL_USERS=true "$program" --config reader.toml --check --listen tcp://0.0.0.0:1
+  done
+  install -m 600 reader.toml open.toml && printf '[http]\nallow_local_users = true\n' >>open.toml
+  start_keyed_http open
+  assert_equal "$(curl -fs "$url/v1/default/k")" v
+
+  # Without an answer from the cluster the role is unknown, and the gateway starts only for the status.
+  kv-cluster stop 1
+  start_keyed_http reader
+  kv-cluster start 1
+  kv-wait --ready --timeout 60s
+  await 60 eval 'curl -s "$url/health" | grep "^failing: this gateway serves no keys"'
+  assert_equal "$(status_of "$url/v1/default/k")" 403
+  grep allow_local_users response
+}
+
+@test "troubleshooting.md has the recipe of each finding's code" {
+  local code recipe count=0
+  while IFS=$'\t' read -r code recipe; do
+    awk -v title="## $recipe" '/^## / { is_in = $0 == title } is_in' "$project/docs/troubleshooting.md" |
+      grep -qF "\`$code\`" || fail "the recipe '$recipe' does not name $code"
+    ((++count))
+  done < <(tr -d '\n' <"$project/libkv/command/status/checks.cc" |
+    grep -oE '\{"[a-z-]+", +check_\w+, +"[^"]+"' | awk -F '"' '{ print $2 "\t" $4 }')
+  ((count > 40))
 }

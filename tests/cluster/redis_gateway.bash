@@ -12,7 +12,8 @@ start_redis_cluster() {
 start_redis() {
   port=$(free_port)
   (umask 077 && printf '%s\n' "${client_settings-}" '[redis]' "databases = \"$database\"" "${@:3}" >"$1.toml")
-  KV_TIMEOUT=$2 start_gateway "$1" env -u KV_KEY_FILE kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
+  KV_TIMEOUT=$2 start_gateway "$1" env -u KV_KEY_FILE KV_ALLOW_LOCAL_USERS=true \
+    kv-redis --config "$1.toml" --listen "tcp://127.0.0.1:$port"
 }
 
 # use_redis MEMBERS [SETTING…]: starts the test's own gateway `redis` on a shared cluster. The cluster uses

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/model/keyspace.h"
+#include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv {
 
@@ -91,7 +92,8 @@ void History::end_put(const std::string& key, const msg::ClientPut& put, const m
   } else {
     ++figures_.unavailable;
     if (done.answer == Answer::denied &&
-        (!allows_denials_ || (put.tombstone && is_size_limit_text(done.detail))))
+        (!allows_denials_ ||
+         (put.tombstone && code_of(done.answer, done.detail) == ErrorCode::size_limit)))
       violation(key + ": put " + shown(put.put) + " was denied: " + done.detail);
     if (!entry.mints.empty())
       say(key + ": put " + shown(put.put) + " was answered " + to_string(done.answer) +

@@ -3,7 +3,7 @@
 #include <deque>
 
 #include "libkv/codec/record_codec.h"
-#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/wire/request_cost.h"
 #include "tests/sim/sim_admin.h"
@@ -206,8 +206,9 @@ class ImpairmentTrial {
     Session session = admin_.session();
     const auto found = survey(session.client(), session.clock(), {.timeout = 5s});
     troubles_.clear();
-    for (const std::string& text : found ? troubles(*found) : std::vector{found.error().what})
-      troubles_ += text + "; ";
+    if (!found) troubles_ = found.error().what;
+    for (const Finding& finding : found ? findings(*found) : std::vector<Finding>())
+      if (finding.is_trouble) troubles_ += finding.text() + "; ";
   }
 
   void expect_health() {

@@ -35,6 +35,7 @@ kv_sim = executable('kv_sim', files(
     'clock_judge.cc',
     'cost_judge.cc',
     'impairment_trial.cc',
+    'verdict_trial.cc',
     'kv_sim.cc',
     'merge_judge.cc',
     'mishaps.cc',
@@ -94,7 +95,7 @@ foreach row : [
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
     ['failed_copies', 1, 2, 40, 10], ['no_deadlines', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
     ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30], ['full_disks', 1, 6, 200, 15],
-    ['hinted_dumps', 1, 6, 200, 15]]
+    ['hinted_dumps', 1, 6, 200, 15], ['outages', 1, 3, 120, 1]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

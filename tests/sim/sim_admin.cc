@@ -44,8 +44,9 @@ class CommandProcess final : public LoopHandler {
 };
 
 tl::unexpected<Error> unanswered(const SimNetwork& network, const Endpoint& endpoint) {
-  return fail(ErrorKind::unavailable,
-              endpoint + (network.is_listening(endpoint) ? ": timed out" : ": Connection refused"));
+  if (network.is_listening(endpoint)) return fail(ErrorKind::unavailable, endpoint + ": timed out");
+  return fail(ErrorKind::unavailable, endpoint + ": Connection refused",
+              ErrorCode::connection_refused);
 }
 
 /// Returns the list of names that follows each occurrence of `marker`, as in `a, b`.

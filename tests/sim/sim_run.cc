@@ -25,6 +25,7 @@
 #include "tests/sim/sim_dumper.h"
 #include "tests/sim/sim_watcher.h"
 #include "tests/sim/transaction_faults.h"
+#include "tests/sim/verdict_trial.h"
 
 namespace kv {
 
@@ -127,6 +128,7 @@ SimClusterOptions SimRun::cluster_options() {
   if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
   if (world_.has_centres) options.centres = between(2, 3);
+  if (world_.tries_verdicts) options.centres = 1 + static_cast<unsigned>(options_.seed % 3);
   options.registers = world_.registers;
   options.transactions = world_.transactions;
   options.has_slow_processors = world_.tries_overload;
@@ -524,6 +526,7 @@ SimRunResult SimRun::run() {
   if (world_.tries_damage) try_damage(cluster_, random_.next());
   if (world_.tries_overload) try_overload(cluster_, options_.seed);
   if (world_.tries_impairment) try_impairment(cluster_, options_.seed);
+  if (world_.tries_verdicts) try_verdicts(cluster_, options_.seed);
   return result();
 }
 
@@ -554,7 +557,7 @@ SimRunResult run_seed(const SimRunOptions& options) {
                        static_cast<sqlite3*>(nullptr));
   // Those scenarios measure speed, which the values of production are there to provide.
   const bool draws = options.draws_thresholds && !world_for(options).tries_overload &&
-                     !world_for(options).tries_impairment;
+                     !world_for(options).tries_impairment && !world_for(options).tries_verdicts;
   Thresholds values = draws ? draw_thresholds(options.seed, world_for(options).favoured_thresholds)
                             : kDefaultThresholds;
   // Its watches have a deadline, which one get at a time cannot meet over a long link.

@@ -924,6 +924,19 @@ SimWorld impairments() {
   return world;
 }
 
+SimWorld outage_verdicts() {
+  SimWorld world{.name = "outages"};
+  world.faults = "duplication";
+  world.strike_pause_max = 1s;
+  world.tries_verdicts = world.registers = true;
+  world.members_min = 5;
+  world.members_max = 8;
+  world.clients_min = world.clients_max = 1;
+  world.memory_engine = 1;
+  world.clocks_apart_share = 0;
+  return world;
+}
+
 /// Clients set no deadlines, and their tries wait in the sockets of paused coordinators.
 SimWorld no_deadlines() {
   SimWorld world = retries();
@@ -1001,7 +1014,8 @@ const std::vector<SimWorld>& worlds() {
                                             impairments(),
                                             restarts(),
                                             full_disks(),
-                                            hinted_dumps()};
+                                            hinted_dumps(),
+                                            outage_verdicts()};
   return all;
 }
 

@@ -35,6 +35,8 @@ struct SimWorld {
   bool tries_repair = false;    ///< The run ends with the trials of repair_trials.h.
   bool tries_damage = false;    ///< It ends with random damage on two members (repair_trials.h).
   bool tries_overload = false;  ///< It ends with a burst or a pause under load (overload_trial.h).
+  bool tries_verdicts =
+      false;  ///< It ends with outages that kv-status must judge (verdict_trial.h).
   bool tries_impairment = false;  ///< It ends with a member that half works (impairment_trial.h).
   bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
   bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.

@@ -21,9 +21,9 @@ namespace kv {
 namespace {
 
 Result<ClientRole> role_of(const std::string& name) {
-  for (const ClientRole role : {ClientRole::read, ClientRole::write, ClientRole::admin})
+  for (const ClientRole role : kClientRoles)
     if (name == to_string(role)) return role;
-  return fail(ErrorKind::invalid, "--role " + name + ": read, write or admin");
+  return fail(ErrorKind::invalid, "--role " + name + ": monitor, read, write or admin");
 }
 
 Report report_of(const ClusterMap& map) {

@@ -6,8 +6,8 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/status/known_losses.h"
-#include "libkv/command/status/obstacles.h"
 
 namespace kv {
 

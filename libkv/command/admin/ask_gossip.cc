@@ -3,8 +3,6 @@
 #include <charconv>
 #include <thread>
 
-#include "libkv/zmtp/key_rejection.h"
-
 namespace kv {
 
 Result<std::pair<MemberNumber, Endpoint>> parse_member(const std::string& text) {
@@ -45,7 +43,8 @@ Result<msg::Introduced> check_introduced(const Result<msg::Introduced>& asked, M
                          ? ""
                          : " (a former member needs an empty data directory to join, and a dead "
                            "one also needs a new number; keep the old directory, which may have "
-                           "the only copy of that cluster's data)"));
+                           "the only copy of that cluster's data)"),
+                is_of_none ? ErrorCode::none : ErrorCode::other_cluster);
   return answer;
 }
 
@@ -58,7 +57,9 @@ void try_key_at(const CurveKeys& keys, const Endpoint& endpoint, Clock& clock, K
     if (i > 0) std::this_thread::sleep_for(100ms);
     const auto link = ZmtpConnection::connect(endpoint, clock, clock.now() + 2s, {.curve = keys});
     if (link) found->is_accepted = true;
-    if (link || (!is_refused_hello(link.error()) && !is_key_rejection(link.error()))) return;
+    if (link || (link.error().code != ErrorCode::hello_refused &&
+                 link.error().code != ErrorCode::key_rejected))
+      return;
   }
   found->refusal = {ErrorKind::denied, endpoint +
                                            " has another cluster key: give all members the same "

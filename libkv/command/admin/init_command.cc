@@ -165,8 +165,7 @@ class Init {
           accepts_cluster_ ? std::min(deadline, clock_.now() + kLookTime) : deadline;
       Result<msg::Introduced> answer = introduce(keys_, number, endpoint, clock_, until);
       // The member may have got a map since the search, or have been too busy to send it.
-      if (!answer && accepts_cluster_ &&
-          answer.error().what.find(" belongs to cluster ") != std::string::npos)
+      if (!answer && accepts_cluster_ && answer.error().code == ErrorCode::other_cluster)
         answer.error().kind = ErrorKind::conflict;
       if (!answer) listeners_.clear();
       KV_TRY(answer);

@@ -81,8 +81,8 @@ Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace&
   if (held.map.keyspace(keyspace.name) == nullptr) {
     Result<Report> made =
         create_keyspace(session.client(), session.clock(), keyspace, timeout, messages);
-    if (made || !made.error().what.ends_with(" already")) return made;
-    // Another command has created it at the same time.
+    if (made || made.error().kind != ErrorKind::invalid) return made;
+    // Another command may have created it at the same time.
     KV_ASSIGN(held, held_map(session));
     if (held.map.keyspace(keyspace.name) == nullptr) return made;
   }
@@ -331,7 +331,7 @@ auto flag_cell(const char* name) {
 
 std::string keyspaces_text(const Report& keyspaces) {
   std::vector<std::vector<std::string>> rows = {
-      {"NAME", "KIND", "N", "R", "W", "STRICT", "CREATED"}};
+      {"NAME", "KIND", "N", "R", "W", "STRICT", "CREATED-EPOCH"}};
   for (const Report& keyspace : keyspaces.elements())
     rows.push_back({shown_at(keyspace, {"name"}), shown_at(keyspace, {"kind"}),
                     shown_at(keyspace, {"n"}), replicas_text(keyspace, "r"),

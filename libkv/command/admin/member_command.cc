@@ -15,7 +15,7 @@
 #include "libkv/command/session.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_survey.h"
-#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/ring_svg.h"
 #include "libkv/command/text_table.h"
@@ -100,7 +100,7 @@ class MemberCommand {
     if (options_.if_absent && held.map.member(wanted.member) != nullptr)
       return accept_present(wanted, held.map);
     if (options_.if_absent) KV_TRY(check_never_was_member(session_, held.map, wanted.member));
-    if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map.cluster, deadline));
+    if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map, deadline));
     if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
     const bool gives_up = wanted.action == MemberChange::Action::dead;
     ClusterSurvey planned_on;
@@ -158,7 +158,7 @@ class MemberCommand {
     if (!code && code.error().kind == ErrorKind::unavailable) KV_TRY(check_others_have_key(wanted));
     if (code || code.error().kind != ErrorKind::invalid) return code;
     const Result<HeldMap> held = held_map(session_);
-    if (held && code.error().what.find(" belongs to cluster ") != std::string::npos &&
+    if (held && code.error().code == ErrorCode::other_cluster &&
         is_in_another_listed_cluster(wanted, held->map)) {
       messages_.say("warning: member " + std::to_string(wanted.member) +
                     " stays in its cluster, but " + held->endpoint +
@@ -247,13 +247,19 @@ class MemberCommand {
   }
 
   /// Asks who answers at the endpoint.
-  Status meet(MemberChange* wanted, const ClusterId& cluster, Instant deadline) {
+  Status meet(MemberChange* wanted, const ClusterMap& map, Instant deadline) {
     // `replace` names who leaves: the newcomer has a number of its own.
     const bool replaces = wanted->action == MemberChange::Action::replace;
-    KV_ASSIGN(introduced_,
-              introduce(session_.client(), replaces ? 0 : wanted->member, wanted->endpoint,
-                        session_.clock(), deadline,
-                        wanted->action == MemberChange::Action::endpoint ? cluster : ClusterId()));
+    KV_ASSIGN(
+        introduced_,
+        introduce(session_.client(), replaces ? 0 : wanted->member, wanted->endpoint,
+                  session_.clock(), deadline,
+                  wanted->action == MemberChange::Action::endpoint ? map.cluster : ClusterId()));
+    if (introduced_.release < map.release_needed())
+      return fail(ErrorKind::invalid, wanted->endpoint + " runs release " +
+                                          release_text(introduced_.release) +
+                                          ", which cannot read this cluster's map: upgrade it to " +
+                                          release_text(map.release_needed()));
     wanted->newcomer = introduced_.member;
     if (options_.weight) wanted->newcomer->weight = static_cast<uint32_t>(*options_.weight);
     if (options_.standby) wanted->newcomer->state = MemberState::standby;
@@ -356,7 +362,6 @@ class MemberCommand {
                     " is down, and the moves from and to it wait: start it, or, if it "
                     "is lost, " +
                     remedy_for_loss(*found, member.number);
-      for (const std::string& awaited : repairs_awaited(*found)) causes += "; " + awaited;
       causes += blockers_text(*found);
     }
     if (map.moves_paused) causes += "; moves are paused: kv-member resume";

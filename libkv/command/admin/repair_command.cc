@@ -14,7 +14,7 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
-#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/text_table.h"
 
 namespace kv {

@@ -3,8 +3,12 @@
 #include <array>
 #include <cstdio>
 
+#include "libkv/base/contains.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/availability.h"
+#include "libkv/command/status/cluster_traffic.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/status/slow_members.h"
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
@@ -30,16 +34,10 @@ Report seen(const ClusterSurvey& survey, MemberNumber subject) {
   return Report::object().set("alive", counts[0]).set("suspect", counts[1]).set("down", counts[2]);
 }
 
-// By its own word, where it answers; else by what another knows of it.
 Report daemons(const ClusterSurvey& survey, const MemberSurvey& member) {
+  const std::vector<const char*> stopped = stopped_daemons(survey, member);
   Report up = Report::object();
-  for (const char* daemon : kDaemons) up.set(daemon, false);
-  if (!member.status) {
-    for (const char* daemon : kDaemons) up.set(daemon, is_heard(survey, member.member, daemon));
-    // Whatever the others last heard, this one has just not answered.
-    return up.set("kv-coordinator", false);
-  }
-  for (const auto& [name, daemon] : member.report().daemons()) up.set(name, daemon->answered);
+  for (const char* daemon : kDaemons) up.set(daemon, !contains(stopped, std::string_view(daemon)));
   return up;
 }
 
@@ -145,23 +143,42 @@ std::string silent_daemons_text(const Report& status) {
   return text.empty() ? text : text + "; ";
 }
 
-/// Returns a line about the members that run an older release than others, or an empty string.
-std::string upgrade_text(const Report& status) {
-  std::map<std::string, std::vector<MemberNumber>> by_release;
-  for (const Report& row : elements_at(status, {"members"}))
-    if (row.find("release") != nullptr && text_at(row, {"state"}) != "dead")
-      by_release[text_at(row, {"release"})].push_back(
-          static_cast<MemberNumber>(number_at(row, {"member"})));
-  if (by_release.size() < 2) return "";
-  return "upgrade: release " + by_release.begin()->first + " runs on member " +
-         listed(by_release.begin()->second) + ", and " + by_release.rbegin()->first +
-         " on the others\n";
-}
-
 Report list_of(std::vector<std::string> texts) {
   Report list = Report::array();
   for (std::string& text : texts) list.append(std::move(text));
   return list;
+}
+
+Report outage_report(const ClusterSurvey& survey, const Outage& outage, Report report) {
+  const bool is_some = outage.keyspaces.size() < elements_at(survey.ring, {"keyspaces"}).size();
+  report.set("keyspaces", is_some ? list_of({outage.keyspaces.begin(), outage.keyspaces.end()})
+                                  : Report::array());
+  report.set("reads_fail", outage.reads.size()).set("writes_fail", outage.writes.size());
+  if (outage.some_cp_reads) report.set("some_cp_reads_fail", true);
+  return report;
+}
+
+Report verdict_of(const ClusterSurvey& survey, const std::vector<Finding>& found) {
+  Outage all;
+  Report by_dc = Report::array();
+  for (auto& [dc, outage] : outages(survey)) {
+    by_dc.append(outage_report(survey, outage, Report::object().set("dc", dc)));
+    all.reads.merge(outage.reads);
+    all.writes.merge(outage.writes);
+    all.keyspaces.merge(outage.keyspaces);
+    all.some_cp_reads = all.some_cp_reads || outage.some_cp_reads;
+  }
+  Report verdict = outage_report(
+      survey, all, Report::object().set("partitions", number_at(survey.ring, {"partitions"})));
+  const auto first =
+      std::ranges::find_if(found, [](const Finding& each) { return !each.next.empty(); });
+  verdict.set("next", first != found.end() ? first->next : "");
+  if (overload_text(survey)) verdict.set("overloaded", true);
+  return verdict.set("data_centres", std::move(by_dc));
+}
+
+bool has_severity(const Report& finding, Severity severity) {
+  return text_at(finding, {"severity"}) == to_string(severity);
 }
 
 }  // namespace
@@ -176,24 +193,51 @@ Report status_of(const ClusterSurvey& survey) {
   const Report* mapped = survey.ring.find("members");
   for (size_t i = 0; i < survey.members.size(); ++i)
     members.append(member_row(survey, survey.members[i], mapped->elements()[i]));
-  status.set("verdict", verdict_of(survey, members));
+  const std::vector<Finding> found = findings(survey);
+  status.set("verdict", verdict_of(survey, found));
   status.set("members", std::move(members));
   status.set("disagreements", list_of(disagreements(survey)));
   status.set("purge_waits", list_of(purge_waits(survey)));
-  return status.set("troubles", list_of(troubles(survey)));
+  status.set("findings", Report::array()).set("troubles", Report::array());
+  for (const Finding& each : found) {
+    status["findings"].append(report_of(each));
+    if (each.is_trouble) status["troubles"].append(each.text());
+  }
+  return status;
 }
 
-Health health_of(const Report& status) {
-  const auto& found = elements_at(status, {"troubles"});
-  const bool fails =
-      number_at(status, {"verdict", "reads_fail"}) + number_at(status, {"verdict", "writes_fail"}) >
-      0;
-  if (!fails && found.empty() && text_at(status, {"verdict", "next"}).empty())
-    return {ExitCode::done, "healthy: " + verdict_text(status)};
-  std::string line = fails ? "failing: " : "degraded: ";
-  if (!found.empty()) line.append(found.front().as_text().value_or("")).append("; ");
-  line += silent_daemons_text(status);
-  return {fails ? ExitCode::unavailable : ExitCode::no, line + verdict_text(status)};
+std::string verdict_text(const Report& status) {
+  std::string text, working;
+  for (const Report& finding : elements_at(status, {"findings"}))
+    if (has_severity(finding, Severity::failing))
+      text.append(text.empty() ? "" : "; ").append(text_at(finding, {"evidence"}));
+  for (const Report& dc : elements_at(status, {"verdict", "data_centres"}))
+    if (number_at(dc, {"reads_fail"}) + number_at(dc, {"writes_fail"}) == 0)
+      working.append(working.empty() ? "" : ", ").append(text_at(dc, {"dc"}));
+  const std::string all = "all " + shown_at(status, {"verdict", "partitions"}) + " partitions";
+  if (!text.empty()) {
+    if (!working.empty()) text += "; none fail in " + working;
+  } else if (flag_at(status, {"verdict", "overloaded"})) {
+    text = all + " have their quorums, but the overload delays or refuses requests";
+  } else {
+    text = "reads and writes succeed in " + all;
+  }
+  const std::string next = text_at(status, {"verdict", "next"});
+  return next.empty() ? text : text + "; next: " + next;
+}
+
+Health health_of(const Report& status, const std::optional<std::string>& dc) {
+  ExitCode code = ExitCode::done;
+  for (const Report& finding : elements_at(status, {"findings"})) {
+    if (has_severity(finding, Severity::failing) && (!dc || dc == text_at(finding, {"dc"})))
+      code = ExitCode::unavailable;
+    if (code == ExitCode::done && !has_severity(finding, Severity::notice)) code = ExitCode::no;
+  }
+  if (code == ExitCode::done) return {code, "healthy: " + verdict_text(status)};
+  std::string line = code == ExitCode::no ? "degraded: " : "failing: ";
+  if (const auto& troubles = elements_at(status, {"troubles"}); !troubles.empty())
+    line.append(troubles.front().as_text().value_or("")).append("; ");
+  return {code, line + silent_daemons_text(status) + verdict_text(status)};
 }
 
 std::string status_text(const Report& status) {
@@ -202,21 +246,27 @@ std::string status_text(const Report& status) {
                     shown_at(status, {"partitions"}) + " members " +
                     std::to_string(status.find("members")->elements().size()) + "\n";
   TextTable table({"MEMBER", "DC", "HOST", "SEEN", "DAEMONS", "EPOCH", "SLOTS", "KEYS", "DISK",
-                   "HINTS", "OWED", "REFILLING", "PROVEN", "RECLAIMABLE"});
+                   "HINTS", "OWED", "REFILLING", "PROVEN", "RECLAIMABLE", "RELEASE"});
   for (const Report& row : status.find("members")->elements())
     table.add({shown_at(row, {"member"}), shown_at(row, {"dc"}), shown_at(row, {"host"}),
                seen_text(row), daemons_text(row), shown_at(row, {"epoch"}),
                shown_at(row, {"slots"}), shown_at(row, {"keys"}), bytes_text(row, {"disk_bytes"}),
                shown_at(row, {"hints"}), shown_at(row, {"owed"}), shown_at(row, {"refilling"}),
-               proven_text(row), bytes_text(row, {"reclaimable_bytes"})});
+               proven_text(row), bytes_text(row, {"reclaimable_bytes"}),
+               shown_at(row, {"release"})});
   out += table.text();
   for (const Report& text : status.find("disagreements")->elements())
     out.append("disagree: ").append(text.as_text().value_or("")).append("\n");
-  for (const Report& text : status.find("troubles")->elements())
-    out.append("trouble: ").append(text.as_text().value_or("")).append("\n");
+  for (const Report& finding : elements_at(status, {"findings"})) {
+    const std::string code = text_at(finding, {"code"}), evidence = text_at(finding, {"evidence"});
+    out += flag_at(finding, {"trouble"}) ? "trouble: "
+           : code == "release-differs"   ? "upgrade: "
+                                         : "finding: ";
+    out.append(evidence).append(" [").append(code).append("]\n");
+    out.append("  cure: ").append(text_at(finding, {"cure"})).append("\n");
+  }
   for (const Report& text : elements_at(status, {"purge_waits"}))
     out.append("purge: waits for ").append(text.as_text().value_or("")).append("\n");
-  out += upgrade_text(status);
   return out;
 }
 

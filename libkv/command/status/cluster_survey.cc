@@ -91,6 +91,7 @@ void ask_members(const Client& client, const std::vector<MemberSurvey*>& members
       store_answer(*answers[i], i % verbs, &member);
     } else if (member.why.empty()) {
       member.why = answers[i].error().what;
+      member.why_code = answers[i].error().code;
     }
   }
 }
@@ -124,6 +125,10 @@ ClusterSurvey survey_ring(Client& client, Clock& clock, Report ring, const Clust
     member.status.reset();
     member.roots.reset();
   }
+  for (const Endpoint& endpoint : client.endpoints())
+    for (const MemberSurvey& member : found.members)
+      if (found.home == 0 && member.cluster && member.endpoint == endpoint)
+        found.home = member.member;
   return found;
 }
 
@@ -194,6 +199,33 @@ const MemberSurvey& surveyed(const ClusterSurvey& survey, uint64_t member) {
   return found != survey.members.end() ? *found : kNone;
 }
 
+const Report& mapped_row(const ClusterSurvey& survey, uint64_t member) {
+  static const Report kNone = Report::object();
+  for (const Report& row : elements_at(survey.ring, {"members"}))
+    if (number_at(row, {"member"}) == member) return row;
+  return kNone;
+}
+
+std::vector<MemberNumber> voters_of(const ClusterSurvey& survey) {
+  std::vector<MemberNumber> voters;
+  for (const Report& voter : elements_at(survey.ring, {"voters"}))
+    voters.push_back(static_cast<MemberNumber>(voter.as_unsigned().value_or(0)));
+  return voters;
+}
+
+std::string listed(const std::vector<MemberNumber>& members) {
+  std::string text;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (i > 0) text += i + 1 == members.size() ? " and " : ", ";
+    text += std::to_string(members[i]);
+  }
+  return text;
+}
+
+std::string members_text(const std::vector<MemberNumber>& members) {
+  return (members.size() == 1 ? "member " : "members ") + listed(members);
+}
+
 std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent) {
   std::set<Copy> copies;
   for (const MemberSurvey& member : survey.members)
@@ -210,6 +242,32 @@ bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daem
       runs = runs || (row.is_alive() && is_up && name == daemon);
   });
   return runs;
+}
+
+std::vector<const char*> stopped_daemons(const ClusterSurvey& survey, const MemberSurvey& member) {
+  const MemberReport& report = member.report();
+  const std::array<std::pair<const char*, const DaemonReport*>, 4> in_order_of_start = {
+      {{"kv-gossip", &report.gossip},
+       {"kv-node", &report.node},
+       {"kv-coordinator", &report.coordinator},
+       {"kv-repair", &report.repair}}};
+  std::vector<const char*> stopped;
+  for (const auto& [name, daemon] : in_order_of_start) {
+    // Whatever the others last heard, a coordinator that has not answered does not count.
+    const bool runs = member.status || daemon == &report.coordinator
+                          ? daemon->answered
+                          : is_heard(survey, member.member, name);
+    if (!runs) stopped.push_back(name);
+  }
+  return stopped;
+}
+
+bool is_away(const ClusterSurvey& survey, const MemberSurvey& member) {
+  bool is_alive = member.status.has_value();
+  for_each_view(survey, member.member, [&](MemberNumber, const SeenMember& row) {
+    is_alive = is_alive || row.is_alive();
+  });
+  return !is_alive;
 }
 
 bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member) {

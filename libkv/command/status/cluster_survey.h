@@ -26,6 +26,7 @@ struct MemberSurvey {
   std::string why;
   /// It has answered as a member of this cluster, so its reports were left out.
   std::string other_cluster = {};
+  ErrorCode why_code = ErrorCode::none;
 
   const ViewReport& view() const { return cluster.fields(); }
   const MemberReport& report() const { return status.fields(); }
@@ -51,6 +52,7 @@ struct ClusterSurvey {
   /// members say. None: this client may not read it, as only admins may.
   std::optional<ClusterMap> map = {};
   std::optional<ClusterSize> other_cluster = {};  ///< One that a member has met.
+  MemberNumber home = 0;  ///< The first member that the settings name and that answers, or else 0.
 };
 
 ClusterSize size_of_cluster(const ClusterSurvey& survey);
@@ -78,6 +80,17 @@ Result<ClusterSurvey> survey_once_noticed(Client& client, Clock& clock,
 /// Returns the member's row, or a row without any report if the survey has no such member.
 const MemberSurvey& surveyed(const ClusterSurvey& survey, uint64_t member);
 
+/// Returns the member's row in the map, which has its labels and its state.
+const Report& mapped_row(const ClusterSurvey& survey, uint64_t member);
+inline std::string dc_of(const ClusterSurvey& survey, uint64_t member) {
+  return text_at(mapped_row(survey, member), {"dc"});
+}
+/// Returns the data centre through which the surveying client's requests go.
+inline std::string home_dc(const ClusterSurvey& survey) {
+  return dc_of(survey, survey.home != 0 ? survey.home : number_at(survey.ring, {"asked_member"}));
+}
+std::vector<MemberNumber> voters_of(const ClusterSurvey& survey);
+
 /// Its kv-coordinator hears nothing from its kv-gossip: what it says of the others is old.
 inline bool has_old_view(const MemberSurvey& member) {
   return member.report().gossip_lost;
@@ -104,12 +117,14 @@ using Copy = std::tuple<uint64_t, uint64_t, uint64_t>;
 std::set<Copy> refilling_copies(const ClusterSurvey& survey, bool silent);
 
 inline bool is_declared_dead(const ClusterSurvey& survey, MemberNumber member) {
-  return std::ranges::any_of(elements_at(survey.ring, {"members"}), [member](const Report& row) {
-    return number_at(row, {"member"}) == member && text_at(row, {"state"}) == "dead";
-  });
+  return text_at(mapped_row(survey, member), {"state"}) == "dead";
 }
 /// Returns true if anybody hears that the member runs this daemon.
 bool is_heard(const ClusterSurvey& survey, MemberNumber member, const char* daemon);
+/// Returns the daemons that do not run, by the member's own report or else by the others' views.
+std::vector<const char*> stopped_daemons(const ClusterSurvey& survey, const MemberSurvey& member);
+/// Returns true if the member does not answer, and nobody sees it alive.
+bool is_away(const ClusterSurvey& survey, const MemberSurvey& member);
 /// It does not answer where the map says, and yet others hear that its kv-coordinator runs.
 bool is_elsewhere(const ClusterSurvey& survey, const MemberSurvey& member);
 /// Returns true if one of its daemons has a release that this one does not serve beside.
@@ -118,5 +133,10 @@ bool is_too_old(const ClusterSurvey& survey, const MemberSurvey& member);
 bool is_ignored(const ClusterSurvey& survey, MemberNumber member);
 /// Returns the release of its oldest daemon, such as `0.7`, or an empty string if nobody knows it.
 std::string release_seen(const ClusterSurvey& survey, const MemberSurvey& member);
+
+/// Returns `1 and 3`, or `1, 2 and 3`.
+std::string listed(const std::vector<MemberNumber>& members);
+/// Returns `member 1`, or `members 1 and 3`.
+std::string members_text(const std::vector<MemberNumber>& members);
 
 }  // namespace kv

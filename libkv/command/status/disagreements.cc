@@ -6,15 +6,6 @@
 
 namespace kv {
 
-std::string listed(const std::vector<MemberNumber>& members) {
-  std::string text;
-  for (size_t i = 0; i < members.size(); ++i) {
-    if (i > 0) text += i + 1 == members.size() ? " and " : ", ";
-    text += std::to_string(members[i]);
-  }
-  return text;
-}
-
 namespace {
 
 std::string name_of(MemberNumber member) {

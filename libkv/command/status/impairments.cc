@@ -4,9 +4,7 @@
 #include <map>
 #include <set>
 
-#include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/slow_members.h"
-#include "libkv/zmtp/key_rejection.h"
 
 namespace kv {
 
@@ -22,7 +20,7 @@ void add_daemon_impairments(const ClusterSurvey& survey, const MemberSurvey& mem
     found->push_back({member.member, cause,
                       "member " + std::to_string(member.member) + "'s " + daemon + " " + text});
   };
-  if (is_elsewhere(survey, member) && member.why.find(kHandshakeReset) != std::string::npos)
+  if (is_elsewhere(survey, member) && member.why_code == ErrorCode::connection_reset)
     add(Impairment::Cause::connections, "kv-coordinator",
         "runs, but resets new connections from here, as it does at a limit on connections: see "
         "connection_limit_reached in its log");
@@ -90,7 +88,6 @@ std::vector<Impairment> impairments(const ClusterSurvey& survey) {
   add_bad_links(survey, &found);
   for (SlowMember& slow : slow_members(survey))
     found.push_back({slow.member, Impairment::Cause::slow, std::move(slow.text)});
-  std::ranges::stable_sort(found, {}, &Impairment::cause);
   return found;
 }
 

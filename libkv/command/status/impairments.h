@@ -17,19 +17,13 @@ struct Impairment {
   std::vector<MemberNumber> lossy_peers = {};  ///< The other ends, if TCP has confirmed losses.
 };
 
-struct ImpairmentCause {
-  Impairment::Cause cause;
-  const char* label;   ///< In the metric kv_member_impaired.
-  const char* recipe;  ///< In troubleshooting.md.
-};
-/// The order is that of Impairment::Cause.
-inline constexpr ImpairmentCause kImpairmentCauses[] = {
-    {Impairment::Cause::connections, "connections", "A member has too many connections"},
-    {Impairment::Cause::link, "link", "A link loses packets"},
-    {Impairment::Cause::slow, "slow", "A member is slow"},
-    {Impairment::Cause::log, "log", "A log is stuck"}};
+/// The causes, with their labels in the metric kv_member_impaired.
+inline constexpr std::array<std::pair<Impairment::Cause, const char*>, 4> kImpairmentCauses = {
+    {{Impairment::Cause::connections, "connections"},
+     {Impairment::Cause::link, "link"},
+     {Impairment::Cause::slow, "slow"},
+     {Impairment::Cause::log, "log"}}};
 
-/// Returns them in the order of their causes, since an earlier one may explain a later one.
 std::vector<Impairment> impairments(const ClusterSurvey& survey);
 /// Returns the members that would still lose packets without `stopped`. No quorum should need them.
 std::vector<MemberNumber> lossy_without(const ClusterSurvey& survey, uint64_t stopped);

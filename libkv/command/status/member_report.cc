@@ -95,6 +95,8 @@ void read_common_fields(const FieldReader& in, DaemonReport* daemon) {
   daemon->answered = in.is_answer();
   in["epoch"].read(&daemon->epoch);
   in["displaced"].read(&daemon->displaced);
+  in["cannot_reach_itself"].read(&daemon->cannot_reach_itself);
+  in["shared_settings"].read(&daemon->shared_settings);
   in["has_clone"].read(&daemon->has_clone);
   in["misrouted"].read(&daemon->misrouted);
   in["strangers"].read(&daemon->strangers);
@@ -156,6 +158,7 @@ void read_fields(const FieldReader& in, NodeReport* node) {
   in["sync_us_total"].read(&node->sync_us_total);
   in["sync_us_recent"].read(&node->sync_us_recent);
   in["storage"]["refusing"].read(&node->refusing);
+  in["storage"]["lacks_space"].read(&node->lacks_space);
   in["storage"]["damaged_at_open"].read(&node->damaged_at_open);
   in["storage"]["reads"]["gets"].read(&node->storage_gets);
 }
@@ -254,6 +257,7 @@ void decode_fields(const Report& report, MemberReport* fields, FieldLog* log) {
   in["gossip_lost"].read(&fields->gossip_lost);
   in["not_reached_by"].read(&fields->not_reached_by);
   in["settings_differ"].read(&fields->settings_differ);
+  in["changed_labels"].read(&fields->changed_labels);
   in["coordinator"].read(&fields->coordinator);
   in["node"].read(&fields->node);
   in["gossip"].read(&fields->gossip);

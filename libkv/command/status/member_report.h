@@ -32,7 +32,8 @@ struct DaemonReport {
   bool answered = false;
   ReportedNumber epoch;
   std::optional<std::string> displaced;  ///< The reason, if the daemon is displaced.
-  bool has_clone = false;
+  bool cannot_reach_itself = false, has_clone = false;
+  NamedValues<std::string> shared_settings;  ///< Those on which all members must agree.
   std::vector<Misrouting> misrouted;
   std::vector<MemberNumber> strangers, other_key;
   std::string connection_limit;  ///< The limit at which it has just turned connections away.
@@ -59,7 +60,8 @@ struct NodeReport : DaemonReport {
   ReportedNumber keys, disk_bytes, disk_free_bytes, dead_bytes;
   std::vector<SizeLimit> size_limits;
   bool disk_is_full = false, log_failed = false;
-  std::string refusing;  ///< The reason, if the storage engine refuses writes.
+  std::string refusing;      ///< The reason, if the storage engine refuses writes.
+  bool lacks_space = false;  ///< That reason is a lack of disk space.
   ReportedNumber damaged_at_open, trees_unreadable, hints_unreadable;
   std::optional<std::vector<PartitionKey>> copies_damaged;
   std::vector<PartitionKey> copies_outdated, copies_not_mended;
@@ -138,6 +140,7 @@ struct MemberReport {
   ReportedNumber epoch;  ///< It is 0 if the member has no cluster map.
   bool gossip_lost = false;
   std::vector<std::string> settings_differ;
+  std::string changed_labels;                ///< As in ring/member_settings.h.
   std::vector<MemberNumber> not_reached_by;  ///< See coordinator/reach_check.h.
   CoordinatorReport coordinator;
   NodeReport node;

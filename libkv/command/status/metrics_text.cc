@@ -74,6 +74,8 @@ void add_row_metrics(const Report& row, MetricsPage* page) {
   for (const char* name : {"dc", "rack", "host", "state"})
     labels.append(",").append(metric_label(name, text_at(row, {name})));
   page->add("kv_member_info", labels, 1);
+  if (const std::string release = text_at(row, {"release"}); !release.empty())
+    page->add("kv_member_release_info", member + "," + metric_label("release", release), 1);
 }
 
 void add_impairment_metrics(const ClusterSurvey& survey, MetricsPage* page) {
@@ -81,9 +83,9 @@ void add_impairment_metrics(const ClusterSurvey& survey, MetricsPage* page) {
   for (const Impairment& each : impairments(survey)) found.emplace(each.member, each.cause);
   for (const MemberSurvey& each : survey.members) {
     const std::string member = metric_label("member", std::to_string(each.member)) + ",";
-    for (const ImpairmentCause& kind : kImpairmentCauses)
-      page->add("kv_member_impaired", member + metric_label("cause", kind.label),
-                found.contains({each.member, kind.cause}));
+    for (const auto& [cause, label] : kImpairmentCauses)
+      page->add("kv_member_impaired", member + metric_label("cause", label),
+                found.contains({each.member, cause}));
     for (const auto& [name, daemon] : each.report().daemons())
       if (const ReportedNumber lines = daemon->log_lines_dropped)
         page->add("kv_log_lines_dropped_total", member + metric_label("daemon", name), *lines);

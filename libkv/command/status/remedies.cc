@@ -1,12 +1,12 @@
 #include "libkv/command/status/remedies.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
-#include "libkv/command/status/obstacles.h"
 #include "libkv/command/status/reported_map.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_checks.h"
@@ -16,6 +16,11 @@
 namespace kv {
 
 namespace {
+
+/// Returns true if `kv-cluster env` has set up this shell.
+bool is_throwaway() {
+  return std::getenv("KV_CLUSTER_DIR") != nullptr;
+}
 
 bool has_lost_vote(const ClusterSurvey& survey, const GossipReport& gossip) {
   // With an older map it may not have heard yet that it is a voter. Without any map, it has lost
@@ -94,19 +99,50 @@ std::string recipe(const char* name) {
   return std::string("recipe \"") + name + "\" in troubleshooting.md";
 }
 
+bool uses_kv_serve() {
+  const char* settings = std::getenv("KV_CONFIG");
+  return settings != nullptr && std::string_view(settings).ends_with("kv-serve.toml");
+}
+
+std::string on_its_host(const ClusterSurvey& survey, MemberNumber member) {
+  const std::string host = text_at(mapped_row(survey, member), {"host"});
+  return host.empty() ? "" : "on " + host + ": ";
+}
+
+std::string daemon_command(const char* verb, const ClusterSurvey& survey, MemberNumber member,
+                           const std::vector<const char*>& daemons) {
+  const std::string number = std::to_string(member);
+  if (is_throwaway())
+    return std::string("kv-cluster ") + verb + " " + number +
+           (daemons.size() == 1 ? std::string(" ") + daemons[0] : "");
+  if (uses_kv_serve())
+    return on_its_host(survey, member) + verb + " the kv-serve or container of member " + number;
+  std::string command = on_its_host(survey, member) + "systemctl " + verb;
+  for (const char* daemon : daemons) command.append(" ").append(daemon).append("@").append(number);
+  return daemons.empty() ? command + " 'kv-*@" + number + "'" : command;
+}
+
+std::string start_command(const ClusterSurvey& survey, const MemberSurvey& member) {
+  std::string command =
+      daemon_command("start", survey, member.member,
+                     is_throwaway() ? std::vector<const char*>() : stopped_daemons(survey, member));
+  if (!is_elsewhere(survey, member)) return command;
+  command += ", or kv-member endpoint if its address has changed";
+  // A daemon that has run out of descriptors accepts no connection.
+  if (member.why_code == ErrorCode::timed_out)
+    command += ", or, if it runs, " + recipe("A member has too many connections");
+  return command;
+}
+
 bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
   const NodeReport& node = surveyed(survey, member).node();
-  if (node.disk_is_full) return true;
-  // A log that has failed needs a restart, which is an obstacle of its own.
-  if (node.log_failed) return false;
-  return node.refusing.find("No space left on device") != std::string::npos ||
-         node.refusing.find("Disk quota exceeded") != std::string::npos;
+  // A log that has failed needs a restart, which is a finding of its own.
+  return node.disk_is_full || (node.lacks_space && !node.log_failed);
 }
 
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {
   std::vector<MemberNumber> barred;
-  for (const Report& voter : elements_at(survey.ring, {"voters"})) {
-    const auto number = static_cast<MemberNumber>(voter.as_unsigned().value_or(0));
+  for (const MemberNumber number : voters_of(survey)) {
     if (is_declared_dead(survey, number) ||
         has_lost_vote(survey, surveyed(survey, number).gossip()))
       barred.push_back(number);

@@ -1,6 +1,6 @@
 // Chooses the command that resolves a lost member, a full disk or a lack of hosts. Each function
 // tries its change on the cluster map first, so that the command is not refused. Pure, except for
-// KV_CLUSTER_DIR.
+// KV_CLUSTER_DIR and KV_CONFIG.
 #pragma once
 
 #include <string>
@@ -12,6 +12,17 @@ namespace kv {
 
 /// Returns `recipe "NAME" in troubleshooting.md`.
 std::string recipe(const char* name);
+
+/// Returns the command that runs `verb` (start, stop or restart) on some daemons of a member, or on
+/// all: by kv-cluster or kv-serve if one has set up this shell, and otherwise by systemctl.
+std::string daemon_command(const char* verb, const ClusterSurvey& survey, MemberNumber member,
+                           const std::vector<const char*>& daemons = {});
+/// Returns the advice for a member with daemons that do not answer.
+std::string start_command(const ClusterSurvey& survey, const MemberSurvey& member);
+/// Returns true if the settings of this shell are those that kv-serve has written.
+bool uses_kv_serve();
+/// Returns `on h2: `, or nothing if the member's host is not known.
+std::string on_its_host(const ClusterSurvey& survey, MemberNumber member);
 
 /// Returns true if the member's kv-node finds too little free space, or its writes fail for lack of
 /// space although the file system reports some, as under a quota or without free inodes.

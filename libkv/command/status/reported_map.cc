@@ -23,26 +23,6 @@ std::vector<MemberNumber> numbers_at(const Report& report, ReportPath path) {
   return numbers;
 }
 
-Placement read_table(const Report& report) {
-  Placement placement;
-  placement.id = narrow_at<PlacementId>(report, {"placement"});
-  placement.n = narrow_at<uint8_t>(report, {"n"});
-  for (const Report& reported : elements_at(report, {"rows"})) {
-    PartitionRow& row = placement.table.emplace_back();
-    for (const Report& slot : elements_at(reported, {"slots"})) {
-      const auto owner = narrow_at<MemberNumber>(slot, {"owner"});
-      const auto successor = narrow_at<MemberNumber>(slot, {"successor"});
-      const SlotStage moving =
-          flag_at(slot, {"successor_is_read"}) ? SlotStage::read_new : SlotStage::write_both;
-      row.slots.push_back({owner, successor, successor != 0 ? moving : SlotStage::stable});
-      placement.grows = placement.grows || has_two_slots(row, owner);
-    }
-    row.fallbacks = numbers_at(reported, {"fallbacks"});
-    row.leaving = numbers_at(reported, {"leaving"});
-  }
-  return placement;
-}
-
 /// Also completes the keyspace's placement, whose counts and target only this report has.
 void add_reported_keyspace(const Report& report, ClusterMap* map) {
   Keyspace& keyspace = map->keyspaces.emplace_back();
@@ -64,6 +44,26 @@ void add_reported_keyspace(const Report& report, ClusterMap* map) {
 }
 
 }  // namespace
+
+Placement table_of_report(const Report& report) {
+  Placement placement;
+  placement.id = narrow_at<PlacementId>(report, {"placement"});
+  placement.n = narrow_at<uint8_t>(report, {"n"});
+  for (const Report& reported : elements_at(report, {"rows"})) {
+    PartitionRow& row = placement.table.emplace_back();
+    for (const Report& slot : elements_at(reported, {"slots"})) {
+      const auto owner = narrow_at<MemberNumber>(slot, {"owner"});
+      const auto successor = narrow_at<MemberNumber>(slot, {"successor"});
+      const SlotStage moving =
+          flag_at(slot, {"successor_is_read"}) ? SlotStage::read_new : SlotStage::write_both;
+      row.slots.push_back({owner, successor, successor != 0 ? moving : SlotStage::stable});
+      placement.grows = placement.grows || has_two_slots(row, owner);
+    }
+    row.fallbacks = numbers_at(reported, {"fallbacks"});
+    row.leaving = numbers_at(reported, {"leaving"});
+  }
+  return placement;
+}
 
 std::vector<MemberInfo> members_of_report(const Report& ring) {
   std::vector<MemberInfo> members;
@@ -95,7 +95,7 @@ std::optional<ClusterMap> map_of_report(const Report& ring) {
   map.members = members_of_report(ring);
   map.voters = numbers_at(ring, {"voters"});
   for (const Report& placement : elements_at(ring, {"placements"}))
-    map.placements.push_back(read_table(placement));
+    map.placements.push_back(table_of_report(placement));
   for (const Report& keyspace : elements_at(ring, {"keyspaces"}))
     add_reported_keyspace(keyspace, &map);
   if (!check(map)) return std::nullopt;

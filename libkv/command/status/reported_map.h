@@ -13,6 +13,9 @@ namespace kv {
 /// leaves out, such as endpoints and clients, so it must not be proposed.
 std::optional<ClusterMap> map_of_report(const Report& ring);
 
+/// Returns the table of an element of the report's `placements`.
+Placement table_of_report(const Report& report);
+
 /// Returns the members with their labels, weights and states.
 std::vector<MemberInfo> members_of_report(const Report& ring);
 

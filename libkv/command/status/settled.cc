@@ -7,8 +7,7 @@
 
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
-#include "libkv/command/status/known_losses.h"
-#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/ring/ring_moves.h"
 
@@ -200,9 +199,6 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
   for (const MemberNumber voter : barred_voters(survey))
     if (!is_declared_dead(survey, voter))
       missing.push_back(member_text(voter) + " has lost its vote, and has not got it back yet");
-  for (std::string& text : refills_awaited(survey)) missing.push_back(std::move(text));
-  for (const std::string& loss : describe(known_losses(survey), survey))
-    missing.push_back(loss + ": see kv-member accept-loss");
   for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
     if (keyspace.find("now") != nullptr)
       missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still rising to " +
@@ -263,11 +259,7 @@ void add_pending_work(const MemberSurvey& member, std::vector<std::string>* miss
 /// Puts the causes that no waiting removes in front of what is missing.
 std::vector<std::string> with_causes(const ClusterSurvey& survey, std::vector<std::string> missing,
                                      bool is_to_settle) {
-  if (missing.empty()) {
-    for (Obstacle& obstacle : obstacles(survey))
-      if (is_to_settle && obstacle.unsettles) missing.push_back(std::move(obstacle.text));
-    return missing;
-  }
+  if (missing.empty()) return is_to_settle ? blockers(survey, Waiting::unsettled) : missing;
   const std::vector<std::string> causes = blockers(survey);
   missing.insert(missing.begin(), causes.begin(), causes.end());
   return missing;
@@ -285,19 +277,11 @@ std::vector<std::string> missing_for_settled(const ClusterSurvey& survey, Durati
 
 std::vector<std::string> missing_for_idle(const ClusterSurvey& survey) {
   std::vector<std::string> missing = missing_work(survey, Duration::zero());
-  std::set<uint64_t> awaited;
   for (const MemberSurvey& member : survey.members) {
     if (!member.status || is_declared_dead(survey, member.member)) continue;
     add_pending_work(member, &missing);
-    for (const MemberNumber other : member.repair().purges_wait_for) awaited.insert(other);
   }
-  // The leader keeps this list until it looks again, so it only explains what else is missing.
-  std::vector<std::string> all;
-  if (!missing.empty())
-    for (const uint64_t member : awaited)
-      all.push_back("a purge waits for member " + std::to_string(member));
-  all.insert(all.end(), missing.begin(), missing.end());
-  return with_causes(survey, std::move(all), true);
+  return with_causes(survey, std::move(missing), true);
 }
 
 std::vector<std::string> missing_for_member(const ClusterSurvey& survey, MemberNumber member,

@@ -1,7 +1,9 @@
 #include "libkv/command/status/slow_members.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
+#include <optional>
 
 #include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
@@ -31,32 +33,41 @@ std::string milliseconds_text(uint64_t microseconds) {
   return text;
 }
 
-/// Each member's lasting answer times, and those of the fastest of its neighbours with the same
-/// weights.
+/// Returns the lower median of the times that a coordinator has measured for the other members of
+/// the member's data centre, or nothing if there are none. The fastest would not do: in an
+/// overload, the coordinator's own member or one without hot keys can be far ahead of all the
+/// others.
+template <typename TimeOf>
+std::optional<uint64_t> time_of_peers(const ClusterSurvey& survey, const MemberSurvey& observer,
+                                      MemberNumber member, TimeOf time_of) {
+  const std::string dc = dc_of(survey, member);
+  std::vector<uint64_t> times;
+  for (const CoordinatorReport::ReplicaTimes& other : observer.coordinator().replicas)
+    if (other.member != member && dc_of(survey, other.member) == dc)
+      times.push_back(time_of(other));
+  if (times.empty()) return std::nullopt;
+  std::ranges::sort(times);
+  return times[(times.size() - 1) / 2];
+}
+
+/// Returns each member's lasting answer times, and those of its peers with the same weights.
 std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
     const ClusterSurvey& survey) {
-  std::map<uint64_t, std::string> dc_of;
-  for (const Report& row : elements_at(survey.ring, {"members"}))
-    dc_of[number_at(row, {"member"})] = text_at(row, {"dc"});
+  // A short pause of the others must not hide a slow member.
+  const auto lasting_or_mean = [](const CoordinatorReport::ReplicaTimes& times) {
+    return times.lasting_us > 0U ? times.lasting_us.value_or(0) : times.mean_us;
+  };
   std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> times;
   for (const MemberSurvey& observer : survey.members) {
-    // The fastest member is slow in no comparison, so it may be compared with itself.
-    std::map<std::string, uint64_t> fastest;
     for (const auto& replica : observer.coordinator().replicas) {
-      // A short pause of the others must not hide a slow member.
-      const uint64_t lasting = replica.lasting_us.value_or(0);
-      const uint64_t mean = lasting != 0 ? lasting : replica.mean_us;
-      uint64_t& best = fastest.try_emplace(dc_of[replica.member], mean).first->second;
-      best = std::min(best, mean);
-    }
-    for (const auto& replica : observer.coordinator().replicas) {
-      const uint64_t member = replica.member;
-      const uint64_t answers = replica.answers;
       const uint64_t lasting =
           KV_PLANTED(pause_is_slowness) ? replica.mean_us : replica.lasting_us.value_or(0);
       if (lasting == 0) continue;
-      times[member].first.add(answers, lasting);
-      times[member].second.add(answers, fastest[dc_of[member]]);
+      const std::optional<uint64_t> peers =
+          time_of_peers(survey, observer, replica.member, lasting_or_mean);
+      if (!peers) continue;
+      times[replica.member].first.add(replica.answers, lasting);
+      times[replica.member].second.add(replica.answers, *peers);
     }
   }
   return times;
@@ -67,7 +78,12 @@ std::vector<SlowMember> sole_avoided_member(const ClusterSurvey& survey) {
   std::map<MemberNumber, AnswerTimes> avoided;
   for (const MemberSurvey& observer : survey.members)
     for (const auto& replica : observer.coordinator().avoided)
-      if (replica.mean_us >= kAvoidedMicroseconds) avoided[replica.member].add(1, replica.mean_us);
+      if (replica.mean_us >= kAvoidedMicroseconds &&
+          replica.mean_us >=
+              kSlowFactor * time_of_peers(survey, observer, replica.member, [](const auto& peer) {
+                              return peer.mean_us;
+                            }).value_or(0))
+        avoided[replica.member].add(1, replica.mean_us);
   if (avoided.size() != 1) return {};
   const auto& [member, times] = *avoided.begin();
   return {{member, "member " + std::to_string(member) +

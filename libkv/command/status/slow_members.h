@@ -17,10 +17,10 @@ struct SlowMember {
   MemberNumber member = 0;
   std::string text;
 };
-/// A member is slow if it takes at least 20 ms, and ten times as long as the fastest other member
-/// of its data centre, as the same coordinators measure it. Distance is thus no slowness. Only the
-/// time that it has taken throughout several seconds counts (model/recent_times.h), so a short
-/// pause is none either.
+/// A member is slow if it takes at least 20 ms, and ten times as long as the typical other member
+/// of its data centre, as the same coordinators measure it. Neither distance nor an even overload
+/// is thus slowness. The times are the lasting ones of model/recent_times.h, so a single pause is
+/// none either.
 std::vector<SlowMember> slow_members(const ClusterSurvey& survey);
 
 }  // namespace kv

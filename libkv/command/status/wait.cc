@@ -5,7 +5,7 @@
 
 #include <poll.h>
 
-#include "libkv/command/status/obstacles.h"
+#include "libkv/command/status/findings.h"
 #include "libkv/command/status/settled.h"
 #include "libkv/transport/endpoint.h"
 #include "libkv/zmtp/host_lookup.h"

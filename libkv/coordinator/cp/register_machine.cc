@@ -9,6 +9,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/model/register_ancestry.h"
+#include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv {
 

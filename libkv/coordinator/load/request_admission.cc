@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/limits.h"
+#include "libkv/protocol/messages/detail_codes.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv {
@@ -189,7 +190,7 @@ auto RequestAdmission::refuse(const Waiting& waiting, Instant now) -> Turn {
   std::string detail = "this coordinator is stopping";
   if (!is_stopping_) {
     detail = is_serving(waiting, now)
-                 ? std::string(kOverloaded) + "send fewer requests at once; see kv-top --clients"
+                 ? overloaded_detail("send fewer requests at once; see kv-top --clients")
                  : "the replicas have not answered earlier requests for this keyspace";
   }
   traffic_.note(waiting.facts, {Answer::busy, std::nullopt, now}, now);

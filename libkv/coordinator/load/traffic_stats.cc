@@ -49,8 +49,9 @@ class TrafficStats::Names {
       return {};
     Report row = Report::object().set("client", client(subject.client));
     row.set("kind", kTrafficKindNames[static_cast<size_t>(subject.kind)]);
-    return row.set("keyspace", keyspace->name).set("key", subject.key);
+    return row.set("keyspace", keyspace->name).set("key", shows_keys() ? subject.key : "");
   }
+  bool shows_keys() const { return reader_ == nullptr || allows(reader_->role, ClientRole::read); }
 
  private:
   const ClusterMap& map_;
@@ -173,7 +174,8 @@ void TrafficStats::report_overload(const ClusterMap& map, Instant now, Report* s
 void TrafficStats::report_details(const ClusterMap& map, const ClientAccess* reader, Instant now,
                                   Report* status) const {
   const Names names(map, reader);
-  status->set("clients", clients(names, now)).set("hot_keys", hot_keys(names, now));
+  status->set("clients", clients(names, now));
+  status->set("hot_keys", names.shows_keys() ? hot_keys(names, now) : Report::array());
   status->set("slow_requests", slow_requests(names, now));
 }
 

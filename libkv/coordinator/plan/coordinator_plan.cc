@@ -1,8 +1,6 @@
 #include "libkv/coordinator/plan/coordinator_plan.h"
 
 #include <algorithm>
-#include <bit>
-#include <map>
 
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
@@ -96,20 +94,12 @@ Result<QuorumRule> quorum_for(const Keyspace& keyspace, std::span<const Slot> sl
     KV_ASSIGN(const uint8_t needed, replicas_needed({requested, usual, n, letter}));
     return QuorumRule(n, needed);
   }
-  std::map<uint32_t, QuorumRule::Part> by_dc;
-  for (size_t i = 0; i < n; ++i) {
-    const Candidate reader = candidate_of(reader_of(slots[i]));
-    if (quorum == Quorum::local && !reader.near) continue;
-    by_dc[reader.dc].slots |= static_cast<QuorumRule::Slots>(1u << i);
-  }
-  if (by_dc.empty())
-    return fail(ErrorKind::invalid, "the keyspace has no copies in this coordinator's data centre");
-  QuorumRule rule;
-  for (auto& [dc, part] : by_dc) {
-    part.needed = static_cast<uint8_t>(std::popcount(part.slots) / 2 + 1);
-    rule.add(part);
-  }
-  return rule;
+  const std::optional<QuorumRule> rule = rule_by_dc(quorum, slots, [&](MemberNumber member) {
+    const Candidate reader = candidate_of(member);
+    return MemberPlace{reader.dc, reader.near};
+  });
+  if (rule) return *rule;
+  return fail(ErrorKind::invalid, "the keyspace has no copies in this coordinator's data centre");
 }
 
 Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) {

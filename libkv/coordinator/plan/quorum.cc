@@ -59,36 +59,6 @@ bool WriteQuorum::SlotState::ruled_out() const {
                      [](const Part& p) { return p.ruled_out && !p.acknowledged; });
 }
 
-size_t QuorumRule::needed() const {
-  size_t needed = 0;
-  for (const Part& part : parts_) needed += part.needed;
-  return needed;
-}
-
-QuorumRule::Slots QuorumRule::slots() const {
-  Slots slots = 0;
-  for (const Part& part : parts_) slots |= part.slots;
-  return slots;
-}
-
-size_t QuorumRule::reached(Slots done) const {
-  size_t reached = 0;
-  for (const Part& part : parts_) {
-    const auto count = static_cast<size_t>(std::popcount<Slots>(part.slots & done));
-    reached += parts_.size() == 1 ? count : std::min<size_t>(count, part.needed);
-  }
-  return reached;
-}
-
-bool QuorumRule::is_met(Slots done, size_t more) const {
-  size_t lacking = 0;
-  for (const Part& part : parts_) {
-    const auto count = static_cast<size_t>(std::popcount<Slots>(part.slots & done));
-    lacking += part.needed - std::min<size_t>(count, part.needed);
-  }
-  return lacking <= more;
-}
-
 WriteQuorum::WriteQuorum(std::span<const Slot> slots, const QuorumRule& rule, bool hints_count)
     : rule_(rule), hints_count_(hints_count) {
   for (const Slot& slot : slots) {

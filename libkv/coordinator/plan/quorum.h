@@ -30,37 +30,10 @@
 #include "libkv/base/result.h"
 #include "libkv/protocol/messages/answer.h"
 #include "libkv/ring/cluster_map.h"
+#include "libkv/ring/quorum_rule.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
-
-/// What a request waits for: so many of a key's slots, or of those in each data centre that counts.
-class QuorumRule {
- public:
-  using Slots = uint8_t;  ///< A bit for each.
-  static_assert(limits::copies_max <= 8);
-  struct Part {
-    Slots slots = 0;
-    uint8_t needed = 0;
-    bool has(size_t slot) const { return (slots >> slot & 1) != 0; }
-  };
-  QuorumRule() = default;
-  QuorumRule(size_t n, size_t needed) {
-    add({static_cast<Slots>((1u << n) - 1), static_cast<uint8_t>(needed)});
-  }
-  void add(Part part) { parts_.push_back(part); }
-
-  std::span<const Part> parts() const { return {parts_.begin(), parts_.end()}; }
-  size_t needed() const;
-  Slots slots() const;  ///< That count.
-  /// How many of those that are done count.
-  size_t reached(Slots done) const;
-  /// Also with so many more, wherever they lack.
-  bool is_met(Slots done, size_t more = 0) const;
-
- private:
-  InlineVector<Part, 2> parts_;
-};
 
 /// R or W: what was asked for, a number or a msg::Quorum, but for those by data centre.
 /// Errors: invalid, if it is more than `n`.

@@ -6,6 +6,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/put/put_messages.h"
+#include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv {
 
@@ -656,7 +657,7 @@ void PutMachine::fail(Answer if_nothing_stored, const std::string& why, const St
   const Answer answer = may_be_stored() ? Answer::unknown : if_nothing_stored;
   const bool needs_more_time =
       is_extended() && (answer == Answer::late || answer == Answer::unknown);
-  reply(answer, needs_more_time ? msg::kTryTooShort + why : why, step);
+  reply(answer, needs_more_time ? try_too_short_detail(why) : why, step);
 }
 
 void PutMachine::reply(Answer answer, std::string detail, const Step& step) {

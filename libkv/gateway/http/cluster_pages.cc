@@ -21,6 +21,15 @@ constexpr Duration kHealthPatience = 700ms, kUnheardTimeout = 200ms;
 constexpr Duration kPreviousHealthAgeMax = 70s;
 constexpr size_t kExplainsWaitingMax = 8;
 
+/// Returns an empty string if no member says it.
+std::string role_of_asker(const ClusterSurvey& survey) {
+  std::string role;
+  for (const MemberSurvey& member : survey.members)
+    if (member.status && role.empty())
+      role = text_at(*member.status, {"coordinator", "asker_role"});
+  return role;
+}
+
 HttpResponse uncached(HttpResponse response) {
   response.headers.emplace_back("Cache-Control", "no-store");
   return response;
@@ -38,9 +47,11 @@ struct ClusterPages::Pages {
 };
 
 ClusterPages::ClusterPages(const GatewayProcess& process,
+                           std::optional<std::string> why_only_status,
                            std::function<void(MetricsPage*)> add_own_metrics)
     : clock_(process.session.clock()),
       timeout_(process.session.settings().timeout),
+      why_only_status_(std::move(why_only_status)),
       add_own_metrics_(std::move(add_own_metrics)),
       survey_client_(process.make_client()),
       explain_client_(process.make_client()) {}
@@ -50,20 +61,23 @@ void ClusterPages::attach_to(HttpServer& server) {
     server.also_wait_for(executor->completion_fd(), [executor] { executor->run_completions(); });
 }
 
-std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& client, Clock& clock,
-                                                                    Duration timeout,
-                                                                    bool with_details) {
-  const Result<ClusterSurvey> found = survey_once_noticed(client, clock,
-                                                          {.timeout = timeout,
+std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(bool with_details) const {
+  const Result<ClusterSurvey> found = survey_once_noticed(*survey_client_, clock_,
+                                                          {.timeout = timeout_,
                                                            .with_histograms = with_details,
                                                            .with_sizes = with_details,
                                                            .with_traffic = with_details,
                                                            .unheard_timeout = kUnheardTimeout});
   auto pages = std::make_shared<Pages>();
-  pages->taken = clock.now();
+  pages->taken = clock_.now();
   pages->has_details = with_details;
-  pages->health = found ? health_of(status_of(*found))
+  pages->health = found ? health_of(status_of(*found), home_dc(*found))
                         : Health{ExitCode::unavailable, "failing: " + found.error().what};
+  const std::string role = found ? role_of_asker(*found) : "";
+  const bool is_monitor = role == to_string(ClientRole::monitor);
+  // A load balancer must not choose a gateway that is meant for data and refuses it.
+  if (found && why_only_status_ && !is_monitor)
+    pages->health = {ExitCode::unavailable, "failing: " + *why_only_status_};
   MetricsPage metrics;
   if (!found) {
     metrics.add("kv_cluster_reachable", "", false);
@@ -74,7 +88,8 @@ std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(Client& clie
     add_cluster_metrics(*found, &metrics);
     pages->status = {200,
                      {{"Content-Type", "application/json"}},
-                     SharedBytes(json_line(console_status(*found, pages->taken)))};
+                     SharedBytes(json_line(
+                         console_status(*found, pages->taken, !why_only_status_ && !is_monitor)))};
   }
   pages->metrics = metrics.text();
   return pages;
@@ -111,8 +126,7 @@ void ClusterPages::begin_survey() {
       waiting_, [](const Waiting& each) { return each.kind != Route::Kind::health; });
   const auto pages = std::make_shared<std::shared_ptr<const Pages>>();
   surveys_.run(
-      Lane::read,
-      [=, this] { *pages = make_pages(*survey_client_, clock_, timeout_, with_details); },
+      Lane::read, [=, this] { *pages = make_pages(with_details); },
       [this, pages] { end_survey(*pages); });
 }
 

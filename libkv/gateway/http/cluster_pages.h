@@ -18,8 +18,10 @@ namespace kv::http {
 
 class ClusterPages {
  public:
-  /// `add_own_metrics` adds those of the gateway. `process` must outlive it.
-  ClusterPages(const GatewayProcess& process, std::function<void(MetricsPage*)> add_own_metrics);
+  /// `add_own_metrics` adds those of the gateway. `process` must outlive it. `why_only_status` is
+  /// as in HttpSettings.
+  ClusterPages(const GatewayProcess& process, std::optional<std::string> why_only_status,
+               std::function<void(MetricsPage*)> add_own_metrics);
   /// Has the server's loop deliver the results. Call it once, before serve().
   void attach_to(HttpServer& server);
 
@@ -37,8 +39,8 @@ class ClusterPages {
     bool is_authorized;
     std::shared_ptr<HttpExchange> exchange;
   };
-  static std::shared_ptr<const Pages> make_pages(Client& client, Clock& clock, Duration timeout,
-                                                 bool with_details);
+  /// Runs in the thread of `surveys_`.
+  std::shared_ptr<const Pages> make_pages(bool with_details) const;
   bool can_answer(const Waiting& waiting) const;
   void begin_survey();
   void end_survey(std::shared_ptr<const Pages> pages);
@@ -47,6 +49,7 @@ class ClusterPages {
 
   Clock& clock_;
   const Duration timeout_;
+  const std::optional<std::string> why_only_status_;
   const std::function<void(MetricsPage*)> add_own_metrics_;
   const std::shared_ptr<Client> survey_client_, explain_client_;  // Each is one thread's.
   std::shared_ptr<const Pages> pages_;

@@ -64,12 +64,12 @@ Report console_placements(const Report& ring) {
 
 }  // namespace
 
-Report console_status(const ClusterSurvey& survey, Instant taken) {
+Report console_status(const ClusterSurvey& survey, Instant taken, bool reads_keys) {
   const Report status = status_of(survey);
   const std::string line = health_of(status).line;
   Report shown = Report::object().set("seconds", seconds_of(taken.time_since_epoch()));
   shown.set("health", line.substr(0, line.find(':'))).set("version", KV_VERSION);
-  for (const char* name : {"cluster", "epoch", "voters", "findings", "troubles", "disagreements"})
+  for (const char* name : {"cluster", "epoch", "voters", "findings", "disagreements"})
     shown.set(name, copy_at(status, {name}));
   shown.set("next", text_at(status, {"verdict", "next"}));
   Report without_next = status;
@@ -79,7 +79,12 @@ Report console_status(const ClusterSurvey& survey, Instant taken) {
   for (size_t i = 0; i < survey.members.size(); ++i)
     members.append(console_member(elements_at(status, {"members"})[i], survey.members[i]));
   shown.set("members", std::move(members)).set("keyspaces", console_keyspaces(survey));
-  const ClusterTraffic traffic = traffic_of(survey);
+  ClusterTraffic traffic = traffic_of(survey);
+  shown.set("reads_keys", reads_keys);
+  if (!reads_keys) {
+    traffic.keys.clear();
+    for (SlowRequest& request : traffic.slow_requests) request.subject.key.clear();
+  }
   shown.set("clients", traffic_report(traffic, TrafficView::clients));
   shown.set("hot_keys", traffic_report(traffic, TrafficView::keys));
   shown.set("slow_requests", traffic_report(traffic, TrafficView::slow));

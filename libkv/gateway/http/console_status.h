@@ -6,7 +6,8 @@
 
 namespace kv::http {
 
+/// Without `reads_keys`, the result names no key.
 /// REQUIRES: the survey was made with histograms and sizes.
-Report console_status(const ClusterSurvey& survey, Instant taken);
+Report console_status(const ClusterSurvey& survey, Instant taken, bool reads_keys);
 
 }  // namespace kv::http

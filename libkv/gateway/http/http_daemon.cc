@@ -4,6 +4,7 @@
 
 #include "libkv/base/process_memory.h"
 #include "libkv/command/ask_coordinators.h"
+#include "libkv/command/report_path.h"
 #include "libkv/gateway/client_link.h"
 #include "libkv/gateway/credentials.h"
 #include "libkv/gateway/http/additions.h"
@@ -14,12 +15,32 @@
 #include "libkv/gateway/http/streams.h"
 #include "libkv/gateway/http/transaction_requests.h"
 #include "libkv/gateway/refreshed.h"
+#include "libkv/ring/cluster_map.h"
 
 namespace kv::http {
 
 namespace {
 
 using std::chrono::microseconds;
+
+/// A gateway that all local users can use may start if its role is monitor, or while no coordinator
+/// says what it is. It then serves no data, whatever that role turns out to be, or becomes later.
+Result<std::optional<std::string>> why_only_status(const GatewayProcess& process) {
+  const Status is_closed = check_gateway_is_closed(process.settings, "http", "token_file");
+  if (is_closed) return std::nullopt;
+  const Result<Informed> told =
+      ask_first(*process.make_client(), process.session.clock(), "coordinator", Report(),
+                std::min<Duration>(process.session.settings().timeout, 5s));
+  if (told && text_at(told->report, {"asker_role"}) == to_string(ClientRole::monitor))
+    return "this gateway was started with the role monitor, and serves no keys or values";
+  if (told) return fail(is_closed.error());
+  if (process.only_checks)
+    return fail(ErrorKind::invalid, "no coordinator confirms the role monitor, and with another, " +
+                                        is_closed.error().what);
+  process.log.warning("serves_only_status",
+                      {{"why", is_closed.error().what}, {"role_unknown", told.error().what}});
+  return "this gateway serves no keys or values: " + is_closed.error().what;
+}
 
 Result<HttpSettings> http_settings(const GatewayProcess& process) {
   HttpSettings settings;
@@ -34,6 +55,7 @@ Result<HttpSettings> http_settings(const GatewayProcess& process) {
                   "http.origins: " + origin +
                       " is not an origin such as https://shop.example:8443, in lower case and "
                       "without a path");
+  KV_ASSIGN(settings.why_only_status, why_only_status(process));
   return settings;
 }
 
@@ -56,7 +78,8 @@ class HttpDaemon {
         additions_(link_, settings_.timeout),
         streams_(link_, settings_.timeout, process.session.settings().value_bytes_max,
                  system_entropy()),
-        pages_(process, [this](MetricsPage* page) { add_metrics(page); }) {}
+        pages_(process, settings_.why_only_status,
+               [this](MetricsPage* page) { add_metrics(page); }) {}
 
   Status start();
   void run();
@@ -97,12 +120,12 @@ Status HttpDaemon::start() {
           },
       .handle = [this](const std::shared_ptr<HttpExchange>& each) { handle(each); }};
   const bool may_reach_out = !settings_.gateway.secret.empty() && options.certificate;
-  KV_ASSIGN(
-      std::vector<Listener> listeners,
-      listen_at(settings_.gateway.listen,
-                may_reach_out ? ""
-                              : "reaches beyond this host: that needs token_file, "
-                                "certificate_file and private_key_file in [http]; see kv-http(8)"));
+  const std::string objection =
+      may_reach_out ? ""
+                    : "reaches beyond this host: that needs token_file, "
+                      "certificate_file and private_key_file in [http]; see kv-http(8)";
+  if (process_.only_checks) return check_listening(settings_.gateway.listen, objection);
+  KV_ASSIGN(std::vector<Listener> listeners, listen_at(settings_.gateway.listen, objection));
   KV_ASSIGN(server_, HttpServer::start(std::move(options), std::move(listeners),
                                        process_.session.clock(), process_.log));
   pages_.attach_to(*server_);
@@ -178,6 +201,8 @@ void HttpDaemon::begin_stop() {
 void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
   tl::expected<Route, HttpResponse> route = route_of(exchange->request);
   if (!route) return exchange->respond(std::move(route.error()));
+  if (settings_.why_only_status && route->is_about_keys())
+    return exchange->respond(text_response(403, *settings_.why_only_status));
   switch (route->kind) {
     case Route::Kind::get: {
       msg::ClientGet get = get_for(*route);
@@ -239,7 +264,7 @@ Status serve_http(GatewayProcess& process) {
   KV_ASSIGN(HttpSettings settings, http_settings(process));
   HttpDaemon daemon(process, std::move(settings));
   KV_TRY(daemon.start());
-  daemon.run();
+  if (!process.only_checks) daemon.run();
   return {};
 }
 

@@ -1,6 +1,7 @@
 // The settings of kv-http: the section [http] of kv.toml.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@ struct HttpSettings {
   GatewaySettings gateway = {};
   std::vector<std::string> origins = {};  ///< Of the web pages that may use the gateway.
   Duration timeout = 5s;
+  /// If it is set, the gateway serves no key or value, and this says why.
+  std::optional<std::string> why_only_status = {};
 };
 
 }  // namespace kv::http

@@ -117,7 +117,7 @@ HttpResponse error_response(const Error& error) {
     case ErrorKind::invalid:
       return with(400);
     case ErrorKind::denied:
-      return with(is_size_limit_text(error.what) ? 507 : 403);
+      return with(error.code == ErrorCode::size_limit ? 507 : 403);
     case ErrorKind::not_found:
       return with(404);
     case ErrorKind::conflict:

@@ -39,6 +39,11 @@ struct Route {
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;
   bool siblings = false;  ///< A read lists all siblings, and a put adds one.
+
+  bool is_about_keys() const {
+    return kind != Kind::health && kind != Kind::metrics && kind != Kind::status &&
+           kind != Kind::file;
+  }
 };
 
 /// The error is the response for the client: 400, 404 or 405.

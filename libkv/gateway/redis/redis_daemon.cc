@@ -142,19 +142,18 @@ Status check_databases(const ClusterFacts& facts, const RedisSettings& settings,
 
 Status serve_redis(GatewayProcess& process) {
   KV_ASSIGN(const RedisSettings settings, redis_settings(process));
+  KV_TRY(check_gateway_is_closed(process.settings, "redis", "password_file"));
   Credentials credentials(process.settings, "redis", process.log);
   KV_TRY(credentials.load_certificate(process.session.clock().wall()));
   const bool may_reach_out =
       !settings.gateway.secret.empty() &&
       (credentials.certificate() || process.settings.flag("redis.plaintext"));
-  KV_ASSIGN(
-      std::vector<Listener> listeners,
-      listen_at(
-          settings.gateway.listen,
-          may_reach_out
-              ? ""
-              : "reaches beyond this host: that needs password_file in [redis], and either "
-                "certificate_file and private_key_file, or plaintext = true; see kv-redis(8)"));
+  const std::string if_exposed =
+      may_reach_out ? ""
+                    : "reaches beyond this host: that needs password_file in [redis], and either "
+                      "certificate_file and private_key_file, or plaintext = true; see kv-redis(8)";
+  if (process.only_checks) return check_listening(settings.gateway.listen, if_exposed);
+  KV_ASSIGN(std::vector<Listener> listeners, listen_at(settings.gateway.listen, if_exposed));
   const auto ask = [client = process.make_client(), &clock = process.session.clock(),
                     &settings](const ClusterFacts& before) {
     return ask_cluster(*client, clock, settings, before);

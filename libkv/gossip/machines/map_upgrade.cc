@@ -17,7 +17,7 @@ Release common_release(const ClusterMap& held,
     if (seen.release != 0) common = std::min(common, seen.release);
     if ((seen.daemons_up & kServers) != kServers) common = std::min(common, held.release);
   }
-  return std::max(common, kOldestServedRelease);
+  return std::max(common, held.release_needed());
 }
 
 }  // namespace

@@ -119,9 +119,6 @@ struct ClientPut {
   static constexpr size_t kLaterFields = 23;
 };
 inline constexpr Attempt kAttemptsPerTry = 16;
-/// The detail of a failed put begins with this if a try with more time would do better. On the
-/// wire: never change.
-inline constexpr char kTryTooShort[] = "the put was too long on its way: ";
 
 struct PutDone {
   RequestId id = 0;

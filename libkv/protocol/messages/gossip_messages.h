@@ -248,8 +248,9 @@ struct Introduced {
   ClusterId cluster;  ///< None before kv-init.
   Epoch epoch = 0;
   uint64_t process = 0;  ///< As in HelloDone.
-  KV_FIELDS(a, b, c, d, e)
-  static constexpr size_t kLaterFields = 1;
+  Release release = 6;   ///< 0.6.0 does not send it.
+  KV_FIELDS(a, b, c, d, e, f)
+  static constexpr size_t kLaterFields = 2;
 };
 
 }  // namespace kv::msg

@@ -513,7 +513,9 @@ EngineStats LsmEngine::stats() const {
   stats.delays = delays.count;
   stats.delay_nanoseconds = static_cast<uint64_t>(delays.total.count());
   stats.delay_nanoseconds_max = static_cast<uint64_t>(delays.longest.count());
-  stats.refusing = refusing();
+  const Status takes = takes_writes();
+  stats.refusing = takes ? "" : takes.error().what;
+  stats.lacks_space = !takes && takes.error().kind == ErrorKind::no_space;
   stats.merges_lack_room = compactor_.lack_of_room() != nullptr &&
                            view_->version->level(0).size() >= limits::level0_tables_max;
   stats.damaged_at_open = report_.corruption.size();
@@ -531,13 +533,13 @@ void LsmEngine::report_pending_work(EngineStats& stats) const {
 }
 
 /// Who only waits for a flush or a compaction is not refused.
-std::string LsmEngine::refusing() const {
-  if (const Status taken = log_.space_status(); !taken) return taken.error().what;
+Status LsmEngine::takes_writes() const {
+  KV_TRY(log_.space_status());
   const char* why = log_.is_full() ? nullptr : wall();
-  if (why == nullptr || flush_running_ || compactor_.is_running()) return "";
-  if (resting_) return resting_->what;
+  if (why == nullptr || flush_running_ || compactor_.is_running()) return {};
+  if (resting_) return fail(*resting_);
   const Error* lack_of_room = compactor_.lack_of_room();
-  return lack_of_room != nullptr ? lack_of_room->what : why;
+  return fail(lack_of_room != nullptr ? *lack_of_room : Error{ErrorKind::busy, why});
 }
 
 void LsmEngine::count_memory(EngineStats& stats) const {

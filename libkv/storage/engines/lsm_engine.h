@@ -143,7 +143,7 @@ class LsmEngine final : public Engine {
   // The counters.
   void count_memory(EngineStats& stats) const;
   void report_pending_work(EngineStats& stats) const;
-  std::string refusing() const;
+  Status takes_writes() const;
 
   void end_wait(const CompactionPace::Wait& wait, Instant now);
   void start_work();

@@ -338,3 +338,18 @@ tests:
             exp_annotations:
               summary: A key at member 2 nears the limit of siblings, at which puts are refused.
               runbook_url: file:///usr/share/doc/kv/troubleshooting.md#requests-fail
+
+  # The clock of a test starts at 0, so the first certificate has 14 days left after 10 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'kv_redis_certificate_expiry_timestamp_seconds{job="kv-redis",instance="a"}', values: '1210200x30'}
+      - {series: 'kv_http_certificate_expiry_timestamp_seconds{job="kv",instance="b"}', values: '9000000x30'}
+    alert_rule_test:
+      - {alertname: KvCertificateExpires, eval_time: 13m}
+      - alertname: KvCertificateExpires
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: kv-redis, severity: warning, instance: a}
+            exp_annotations:
+              summary: The TLS certificate of the gateway at a expires within 14 days, or has expired.
+              runbook_url: file:///usr/share/doc/kv/troubleshooting.md#a-gateway-is-down

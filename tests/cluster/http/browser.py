@@ -381,13 +381,13 @@ def keeps_the_focus():
 
 
 def shows_findings():
-    edit_status("""status.troubles = ['a trouble']; status.findings = [
+    edit_status("""status.findings = [
         {code: 'member-down', severity: 'degraded', members: [2], dc: '', evidence: 'member 2 is silent',
          cure: 'kv-cluster start 2'},
         {code: 'upgrade', severity: 'notice', members: [], dc: 'dc1', evidence: '<b>two</b>', cure: ''}]""")
     await_text("verdict", "▲ degraded member-down: member 2 is silent\nCure: kv-cluster start 2\n"
                           "● notice upgrade: <b>two</b>")
-    assert "a trouble" not in text_of("verdict") and text_of("verdict").count("Cure") == 1
+    assert text_of("verdict").count("Cure") == 1
 
 
 def hides_keys_from_a_monitor():

@@ -136,11 +136,13 @@ TEST(SettingText, ChecksEndpoints) {
 
 TEST(SettingsTable, HasNoTwoAlikeAndValidDefaults) {
   std::set<std::string> names;
-  std::set<std::string_view> variables;
+  std::map<std::string_view, std::string_view> names_by_variable;
   for (const auto& setting : all_settings()) {
     EXPECT_TRUE(names.insert(setting.full_name()).second) << setting.full_name();
     if (!setting.environment.empty()) {
-      EXPECT_TRUE(variables.insert(setting.environment).second);
+      // Only the same setting of several sections may share a variable.
+      EXPECT_EQ(names_by_variable.try_emplace(setting.environment, setting.name).first->second,
+                setting.name);
     }
     if (!setting.default_value.empty()) {
       EXPECT_TRUE(check_setting(setting.type, setting.default_value)) << setting.full_name();

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/protocol/messages/detail_codes.h"
+
 namespace kv {
 namespace {
 
@@ -99,7 +101,7 @@ TEST(ClientRequest, ATryThatTheCoordinatorCallsTooShortIsFollowedByALongerOne) {
   msg::PutDone late;
   late.id = client.put().id;
   late.answer = Answer::late;
-  late.detail = msg::kTryTooShort;
+  late.detail = try_too_short_detail("late");
   client.tick(600ms);
   client.reply(late);
   client.tick_to_wake();
@@ -392,11 +394,11 @@ TEST(ClientRequest, AnEndpointThatMayWorkYetIsWaitedFor) {
 }
 
 TEST(ClientRequest, ARejectedKeyIsDeniedAlthoughAnotherEndpointIsDown) {
-  for (const auto& [why, answer] : {std::pair("the peer does not let this key in", Answer::denied),
-                                    std::pair("stay on this host", Answer::unavailable)}) {
+  for (const auto& [code, answer] : {std::pair(ErrorCode::key_rejected, Answer::denied),
+                                     std::pair(ErrorCode::none, Answer::unavailable)}) {
     RequestDriver client(a_put());
     while (!client.actions_.reply) {
-      client.no_connection(0, {ErrorKind::denied, why});
+      client.no_connection(0, {ErrorKind::denied, "no", code});
       client.no_connection(1);
       if (!client.actions_.reply) client.tick_to_wake();
     }

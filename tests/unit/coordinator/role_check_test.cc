@@ -32,6 +32,19 @@ TEST(RoleCheckTest, AReaderMayNotWrite) {
   EXPECT_TRUE(roles.objection(request_in<msg::ClientPut>("a")));
 }
 
+TEST(RoleCheckTest, AMonitorReadsOnlyTheStatus) {
+  const ClientAccess access = access_with(ClientRole::monitor);
+  const RoleCheck roles(&access);
+  for (const char* verb : {"status", "ring", "settings"})
+    EXPECT_FALSE(roles.objection(ask_with(verb)));
+  for (const char* verb : {"explain", "map", "propose", "new"})
+    EXPECT_TRUE(roles.objection(ask_with(verb)));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientGet>("a")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientScan>("a")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientTxn>("a")));
+  EXPECT_TRUE(roles.objection(request_in<msg::ClientPut>("a")));
+}
+
 TEST(RoleCheckTest, AListOfKeyspacesExcludesTheOthers) {
   const ClientAccess access = access_with(ClientRole::write, {"a"});
   const RoleCheck roles(&access);

@@ -37,6 +37,16 @@ TEST(RecentTimes, ShortPausesRaiseTheMeanButNotTheLastingTime) {
   EXPECT_EQ(measure(1s, 990ms, 1h).lasting, 0ms) << "the requests met nothing but the pause";
 }
 
+TEST(RecentTimes, ManyQuickAnswersHideNoPausesThatRecur) {
+  RecentTimes times;
+  for (Duration at{}; at < 5s; at += 270ms) {
+    times.add(4 * 250ms, kStart + at, 4);
+    times.add(20ms, kStart + at, 200);
+  }
+  EXPECT_LT(times.of(kStart + 5s).mean(), 6ms);
+  EXPECT_GT(times.of(kStart + 5s).lasting, 200ms);
+}
+
 TEST(RecentTimes, AProcessThatHardlyRunsHasALongLastingTime) {
   EXPECT_GT(measure(5s, 250ms, 20ms).lasting, 100ms);
 }

@@ -4,7 +4,7 @@ import { showCharts } from './charts.js';
 import { ageText, byId, errorText, html, stateLabel, update, valueOf } from './elements.js';
 import { offerKeyspaces, startLookup } from './lookup.js';
 import { showRing } from './ring.js';
-import { problemOf, showKeyspaces, showMembers, showTraffic } from './tables.js';
+import { showKeyspaces, showMembers, showTraffic } from './tables.js';
 
 /** @typedef {import('./types.js').Status} Status */
 /**
@@ -43,12 +43,9 @@ const findingView = ({ code, severity, evidence, cure }) => html('li', {},
 
 /** @type {(status: Status) => Node[]} */
 function findingsView(status) {
-  /** @type {(text: string) => Node} */
-  const item = (text) => html('li', {}, text);
-  const members = status.members.filter(problemOf).map((member) =>
-    `member ${member.member}${member.host ? ` on ${member.host}` : ''} is ${problemOf(member)}`);
-  const findings = status.findings ? status.findings.map(findingView) : [...members, ...status.troubles].map(item);
-  return [...findings, ...status.disagreements.map(item)];
+  // The verdict itself says where requests fail.
+  const findings = status.findings.filter(({ severity }) => severity !== 'failing');
+  return [...findings.map(findingView), ...status.disagreements.map((text) => html('li', {}, text))];
 }
 
 /** @type {(health: Status['health'], text: string, findings: Node[], next: Node | string) => void} */
@@ -65,7 +62,7 @@ function showVerdict(health, text, findings, next) {
 /** @param {Status} status */
 function showStatus(status) {
   byId('cluster').hidden = byId('identity').hidden = false;
-  byId('cluster').classList.toggle('without-keys', status.reads_keys === false);
+  byId('cluster').classList.toggle('without-keys', !status.reads_keys);
   update(byId('identity'), [html('span', {}, `cluster ${status.cluster} · epoch ${status.epoch} · kv-http ${status.version}`)]);
   showVerdict(status.health, status.verdict, findingsView(status), status.next && html('code', {}, status.next));
   showCharts(status, outcome?.kind !== 'status');

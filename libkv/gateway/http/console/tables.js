@@ -44,7 +44,7 @@ function numbers(title, help, value, format = countText) {
  * Returns what is wrong with a member, to follow its number; empty if nothing is.
  * @type {(member: Member) => string}
  */
-export function problemOf(member) {
+function problemOf(member) {
   const missing = Object.keys(member.daemons).filter((daemon) => !member.daemons[daemon]);
   if (member.state === 'dead') return 'declared dead';
   if (missing.length === Object.keys(member.daemons).length) return 'down';
@@ -134,7 +134,7 @@ export function showTraffic(status) {
   const client = text('Client', 'client');
   const subject = [client, text('Kind', 'kind'), text('Keyspace', 'keyspace')];
   // The gateway's notation leaves spaces and invisible characters as they are.
-  if (status.reads_keys !== false) subject.push({ title: 'Key', cell: (row) => (row.key ? keyView(parseKey(String(row.key))) : '–') });
+  if (status.reads_keys) subject.push({ title: 'Key', cell: (row) => (row.key ? keyView(parseKey(String(row.key))) : '–') });
   const load = [
     number('Load', 'Its share of the estimated work', 'load', percentText),
     number('Requests/s', 'Including refused ones', 'requests_per_second', rateText),

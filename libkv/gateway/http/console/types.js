@@ -74,8 +74,7 @@
  * @property {'healthy' | 'degraded' | 'failing'} health
  * @property {string} verdict
  * @property {string} next
- * @property {?Finding[]} findings
- * @property {string[]} troubles They are shown only if there is no list of findings.
+ * @property {Finding[]} findings
  * @property {string[]} disagreements
  * @property {string} cluster
  * @property {string} version
@@ -85,7 +84,7 @@
  * @property {Keyspace[]} keyspaces
  * @property {Placement[]} placements
  * @property {Traffic[]} clients
- * @property {boolean} [reads_keys] False if the gateway's role may not read keys or values.
+ * @property {boolean} reads_keys False if the gateway's role may not read keys or values.
  * @property {?Traffic[]} hot_keys
  * @property {Traffic[]} slow_requests
  */

@@ -6,6 +6,7 @@
 
 #include "libkv/gateway/redis/commands/limit_errors.h"
 #include "libkv/model/keyspace.h"
+#include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv::redis {
 
@@ -92,7 +93,8 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
 Reply cluster_error(Answer answer, const std::string& detail) {
   const std::string why = detail.empty() ? in_words(answer) : detail;
   if (answer == Answer::denied)
-    return Reply::error((is_size_limit_text(why) ? "OOM " : "NOPERM ") + why);
+    return Reply::error((code_of(answer, detail) == ErrorCode::size_limit ? "OOM " : "NOPERM ") +
+                        why);
   if (answer == Answer::invalid && limit_named_in(why)) return limit_error(why);
   if (answer == Answer::not_found) return misconfigured_error(why);
   if (answer == Answer::invalid || answer == Answer::corrupt) return Reply::error("ERR " + why);

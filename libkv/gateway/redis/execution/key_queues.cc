@@ -7,6 +7,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/model/keyspace.h"
+#include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv::redis {
 
@@ -398,9 +399,8 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   if (done.answer == Answer::conflict) {
     ++counters_.conflicts;
     queue.streak.end();
-  } else if (queue.batch > 1 &&
-             (done.answer == Answer::invalid ||
-              (done.answer == Answer::denied && is_size_limit_text(done.detail)))) {
+  } else if (queue.batch > 1 && (done.answer == Answer::invalid ||
+                                 code_of(done.answer, done.detail) == ErrorCode::size_limit)) {
     queue.unbatched_until = now + limit_.timeout;
   } else if (done.answer != Answer::ok) {
     shorten_batch(queue, count_failed(queue, queue.batch, done.answer));

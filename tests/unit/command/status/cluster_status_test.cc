@@ -25,13 +25,13 @@ TEST(ClusterStatus, ShowsARowForEachMember) {
       status_text(status_of(sample_survey())),
       "cluster c0ffee epoch 4 partitions 2 members 3\n"
       "MEMBER  DC   HOST  SEEN   DAEMONS  EPOCH  SLOTS  KEYS  DISK    HINTS  OWED  REFILLING"
-      "  PROVEN  RECLAIMABLE\n"
+      "  PROVEN  RECLAIMABLE  RELEASE\n"
       "1       dc1  h1    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -\n"
+      "3s      -            0.6\n"
       "2       dc1  h2    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -\n"
+      "3s      -            0.6\n"
       "3       dc1  h3    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -\n");
+      "3s      -            0.6\n");
 }
 
 TEST(ClusterStatus, NobodyIsToStartAMemberThatIsDeclaredDead) {
@@ -64,10 +64,7 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
   sees(3, {"alive", "down", "alive"});
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
   // Before: 2 and 3 see each other alive through 1, and only their requests do not arrive.
-  const auto lost = [&survey](uint64_t member) {
-    const Report status = status_of(survey);
-    return lost_without(survey, *status.find("members"), member).size();
-  };
+  const auto lost = [&survey](uint64_t member) { return lost_without(survey, member).size(); };
   sees(2, {"alive", "alive", "alive"});
   sees(3, {"alive", "alive", "alive"});
   EXPECT_EQ(lost(1), 0u);
@@ -77,8 +74,8 @@ TEST(ClusterStatus, MembersThatDoNotReachEachOtherAreNoQuorum) {
   EXPECT_EQ(lost(3), 0u);
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
   EXPECT_EQ(troubles(survey)[0],
-            "member 2 gets no answer from member 3's kv-node, which runs: is the way between them "
-            "cut?");
+            "member 2 gets no answer from member 3, and member 3 gets no answer from member 2, "
+            "where kv-node runs: check the network between them");
   // Cut off from both, member 3 suspects them, and nobody confirms it.
   sees(1, {"alive", "alive", "down"});
   sees(2, {"alive", "alive", "down"});
@@ -104,13 +101,13 @@ TEST(ClusterStatus, AStoppedRepairIsNamedWhereMovesWaitForIt) {
   edit(status, "node")->set("filling", 2).set("hints", 5);
   EXPECT_EQ(troubles(survey), Texts());
   edit(status)->set("repair", Report::object().set("error", "unavailable"));
-  const std::string waits = "moves wait for member 3's kv-repair, which does not answer: it has ";
-  EXPECT_EQ(troubles(survey), Texts{waits + "2 partitions to fill"});
+  const std::string waits = "there is no answer from member 3's kv-repair, so moves wait for it";
+  EXPECT_EQ(troubles(survey), Texts{waits});
   edit(status, "node")->set("filling", 0);
   EXPECT_EQ(troubles(survey), Texts()) << "no move needs these hints";
   const Report row = Report::object().set("leaving", Report::array().append(3));
   survey.ring["placements"].append(Report::object().set("rows", Report::array().append(row)));
-  EXPECT_EQ(troubles(survey), Texts{waits + "5 hints to deliver"});
+  EXPECT_EQ(troubles(survey), Texts{waits});
 }
 
 TEST(ClusterStatus, AKeyspaceMayCountByDataCentre) {
@@ -129,7 +126,11 @@ TEST(ClusterStatus, AKeyspaceMayCountByDataCentre) {
   EXPECT_EQ(failing("each-quorum"), 0u);
   edit(survey.members[2].status, "node")->set("error", "unavailable");
   EXPECT_EQ(failing("each-quorum"), 2u);
-  EXPECT_EQ(failing("local-quorum"), 0u) << "its clients ask another data centre";
+  EXPECT_EQ(failing("local-quorum"), 2U) << "the coordinator of dc2 still has clients";
+  EXPECT_EQ(health_of(status_of(survey), "dc2").code, ExitCode::unavailable);
+  EXPECT_EQ(health_of(status_of(survey), "dc1").code, ExitCode::no);
+  silence(survey, 3);
+  EXPECT_EQ(failing("local-quorum"), 0U) << "its clients ask another data centre";
   edit(survey.members[1].status, "node")->set("error", "unavailable");
   EXPECT_EQ(failing("local-quorum"), 2u);
 }
@@ -252,10 +253,7 @@ TEST(ClusterStatus, TheLastWholeCopyIsNotToStop) {
   survey.ring.set("keyspaces",
                   Report::array().append(
                       Report::object().set("name", "default").set("placement", 1).set("r", 2)));
-  const auto lost = [&survey](uint64_t member) {
-    const Report status = status_of(survey);
-    return lost_without(survey, *status.find("members"), member);
-  };
+  const auto lost = [&survey](uint64_t member) { return lost_without(survey, member); };
   const Report copy = Report::object().set("placement", 1).set("partition", 1);
   for (const size_t member : {0, 1}) {
     EXPECT_EQ(lost(3), std::vector<uint64_t>()) << member << " refill";
@@ -290,7 +288,7 @@ TEST(ClusterStatus, AMemberThatOthersHearButNobodyReachesMayHaveMoved) {
 TEST(ClusterStatus, AMemberThatOthersHearButThatAcceptsNoConnectionMayLackDescriptors) {
   ClusterSurvey survey = sample_survey();
   silence(survey, 3);
-  survey.members[2].why = "no answer in time";
+  survey.members[2].why_code = ErrorCode::timed_out;
   const std::string verdict = verdict_text(status_of(survey));
   EXPECT_NE(verdict.find("A member has too many connections"), std::string::npos) << verdict;
 }
@@ -334,7 +332,49 @@ TEST(ClusterStatus, WhoHoldsAPurgeUpIsNamed) {
   edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array());
   EXPECT_EQ(troubles(survey), Texts());
   edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array().append(3));
-  EXPECT_EQ(troubles(survey), Texts{"deleted and expired keys are not purged: member 3 is away"});
+  EXPECT_EQ(troubles(survey),
+            Texts{"member 3 does not serve yet, so deleted and expired keys are not purged"});
+}
+
+TEST(Findings, AMemberThatIsAwayIsOneFindingWithAllThatWaitsForIt) {
+  ClusterSurvey survey = sample_survey();
+  silence(survey, 3);
+  const Report copy = Report::object().set("placement", 1).set("partition", 1);
+  for (const size_t member : {1, 2}) {
+    set_liveness(survey, member, 3, "down");
+    auto& status = survey.members[member - 1].status;
+    edit(status, "repair")->set("purges_wait_for", Report::array().append(3));
+    edit(status, "node")->set("hints", 9);
+  }
+  edit(survey.members[0].status, "node")
+      ->set("refilling", 1)
+      .set("copies_refilling", Report::array().append(copy));
+  ASSERT_EQ(codes(findings(survey)), Texts{"member-down"});
+  EXPECT_EQ(troubles(survey), Texts{"member 3 is away, so member 1 cannot finish refilling, and "
+                                    "deleted and expired keys are not purged"});
+}
+
+TEST(Findings, KeyspacesThatLackTheSameHostsAreOneFinding) {
+  ClusterSurvey survey = sample_survey();
+  for (const char* name : {"a", "b"})
+    survey.ring["keyspaces"].append(Report::object().set("name", name).set("n", 4));
+  ASSERT_EQ(codes(findings(survey)), Texts{"too-few-hosts"});
+  EXPECT_TRUE(troubles(survey)[0].starts_with("keyspaces a, b need 1 more host"));
+}
+
+TEST(Findings, ThePartitionsOfSeveralPlacementsCountOnce) {
+  ClusterSurvey survey = sample_survey();
+  Report second = survey.ring.find("placements")->elements()[0];
+  survey.ring["placements"].append(second.set("placement", 2));
+  survey.ring.set("keyspaces", Report::array());
+  for (const unsigned placement : {1, 2})
+    survey.ring["keyspaces"].append(Report::object()
+                                        .set("name", std::to_string(placement))
+                                        .set("placement", placement)
+                                        .set("r", 3));
+  edit(survey.members[2].status, "node")->set("error", "unavailable");
+  EXPECT_TRUE(verdict_text(status_of(survey))
+                  .starts_with("reads fail in 2 and writes in 0 of 2 partitions"));
 }
 
 TEST(ClusterStatus, WhatADiskDoesNotGiveBackIsInTheReport) {
@@ -357,9 +397,8 @@ TEST(ClusterStatus, WhatSomebodyShouldLookIntoIsTold) {
   silence(survey, 3);
   EXPECT_EQ(troubles(survey),
             (Texts{"member 2's kv-node takes no writes: 1.spare: No space left on device",
-                   "member 2's kv-node found damage when it started, in 2 places: see "
-                   "storage_corrupt in its log",
-                   "member 2's kv-node has 1 partition with damaged blocks"}));
+                   "member 2's kv-node found damage when it started, in 2 places, and has 1 "
+                   "partition with damaged blocks: see storage_corrupt in its log"}));
   EXPECT_NE(status_text(status_of(survey)).find("\ntrouble: member 2's kv-node takes no writes"),
             std::string::npos);
 }
@@ -456,17 +495,14 @@ TEST(Disagreements, ACoordinatorWithoutItsGossip) {
 TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
   ClusterSurvey survey = sample_survey();
   survey.ring.set("voters", Report::array().append(1).append(2).append(3));
-  const auto alive_up_to = [&survey](int last) {
-    Report rows = Report::array();
-    for (int i = 1; i <= 3; ++i)
-      rows.append(Report::object().set("member", i).set("liveness", i <= last ? "alive" : "down"));
-    for (MemberSurvey& member : survey.members) edit(member.cluster)->set("members", rows);
-    return troubles(survey);
-  };
-  EXPECT_EQ(alive_up_to(2), Texts());
-  EXPECT_EQ(alive_up_to(1),
-            Texts{"the voters have no majority without member 2 and 3: members and keyspaces "
-                  "cannot change; start them, or, if they are lost, use kv-recover, and expect to "
+  silence(survey, 3);
+  for (const size_t observer : {1, 2}) set_liveness(survey, observer, 3, "down");
+  EXPECT_EQ(troubles(survey), Texts());
+  edit(survey.members[1].status)->set("gossip", Report::object().set("error", "unavailable"));
+  EXPECT_EQ(troubles(survey),
+            Texts{"there is no answer from member 2's kv-gossip, so the voters have no majority "
+                  "without member 2 and 3 to change members and keyspaces: start them, or, if they "
+                  "are lost, use kv-recover, and expect to "
                   "lose the writes that only they had stored"});
 }
 
@@ -475,7 +511,7 @@ TEST(ClusterStatus, ARunningNodeThatCannotBeAskedMayOweRepairs) {
   survey.ring.set("placements", Report::array());  // No quorum depends on member 3.
   edit(survey.members[0].status, "node")["copies_refilling"].append(
       Report().set("placement", 1).set("partition", 1));
-  const auto lost = [&survey] { return lost_without(survey, status_of(survey)["members"], 3); };
+  const auto lost = [&survey] { return lost_without(survey, 3); };
   EXPECT_TRUE(lost().empty());
   silence(survey, 3);
   EXPECT_EQ(lost(), std::vector<uint64_t>{1});

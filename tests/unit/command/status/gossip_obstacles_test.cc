@@ -1,5 +1,3 @@
-#include "libkv/command/status/gossip_obstacles.h"
-
 #include <gtest/gtest.h>
 
 #include "libkv/command/status/cluster_status.h"
@@ -27,18 +25,20 @@ TEST_F(GossipObstaclesTest, NamesABrokenLinkWhileBothMembersAreAlive) {
   gossip_of(2)->set("unreachable", Report::array().append(3));
   expect_trouble("member 2 cannot reach member 3 directly", "Members cannot reach each other");
   for (const size_t observer : {1, 2, 3}) set_liveness(survey_, observer, 3, "down");
-  EXPECT_TRUE(gossip_obstacles(survey_).empty());
+  EXPECT_TRUE(blockers(survey_).empty());
 }
 
 TEST_F(GossipObstaclesTest, AMemberThatCannotReachItselfGetsNoAdviceAboutClocks) {
   EndpointCheck check(3, "tcp://kv3:7001", 1);
   check.note_named_elsewhere();
   check.on_map("tcp://kv3:7001");
-  gossip_of(3)->set("displaced", check.why_displaced({}));
+  gossip_of(3)
+      ->set("displaced", check.why_displaced({}))
+      .set("cannot_reach_itself", check.cannot_reach_itself({}));
   edit(survey_.members[2].status, "node")->set("uptime_seconds", 5);
   edit(survey_.members[2].cluster)->set("time_is_disputed", true);
   for (const size_t observer : {1, 2}) set_liveness(survey_, observer, 3, "down");
-  EXPECT_TRUE(gossip_obstacles(survey_).empty());
+  EXPECT_EQ(codes(findings(survey_)), std::vector<std::string>{"address-translated"});
   EXPECT_EQ(text_at(status_of(survey_), {"verdict", "next"}),
             "recipe \"A member cannot reach itself\" in troubleshooting.md");
 }
@@ -65,7 +65,7 @@ TEST_F(GossipObstaclesTest, NamesADisputeAndTheKeyspacesThatFail) {
       "reads fail in 0 and writes in 2 of 2 partitions, in keyspace lww, sessions;"))
       << verdict;
   edit(survey_.members[2].cluster)->set("cluster_time", 0);
-  EXPECT_TRUE(gossip_obstacles(survey_).empty()) << "member 3 has just started";
+  EXPECT_TRUE(blockers(survey_).empty()) << "member 3 has just started";
 }
 
 }  // namespace

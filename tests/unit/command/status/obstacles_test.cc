@@ -1,5 +1,3 @@
-#include "libkv/command/status/obstacles.h"
-
 #include <gtest/gtest.h>
 
 #include "libkv/command/status/cluster_status.h"
@@ -24,9 +22,9 @@ bool begins_a_line(const std::vector<std::string>& lines, const std::string& tex
 TEST(Obstacles, VotersThatRunButMayNotVoteAreNoMajority) {
   ClusterSurvey survey = sample_survey();
   daemon_of(survey, 3, "gossip")->set("voter", false);
-  EXPECT_TRUE(obstacles(survey).empty()) << "the other two will admit it";
+  EXPECT_TRUE(blockers(survey).empty()) << "the other two will admit it";
   daemon_of(survey, 2, "gossip")->set("voter", false);
-  ASSERT_EQ(obstacles(survey).size(), 1u);
+  ASSERT_EQ(blockers(survey).size(), 1u);
   EXPECT_TRUE(begins_a_line(troubles(survey), "only 1 of 3 voters may vote"));
   EXPECT_TRUE(begins_a_line(missing_for_settled(survey, 1h), "only 1 of 3 voters may vote"));
 }
@@ -45,9 +43,9 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
 TEST(Obstacles, AMemberWhoseReleaseIsTooOldIsNamed) {
   ClusterSurvey survey = sample_survey();
   edit(survey.members[2].cluster)->set("capabilities", 2046);
-  EXPECT_TRUE(obstacles(survey).empty()) << "the previous release serves beside this one";
+  EXPECT_TRUE(blockers(survey).empty()) << "the previous release serves beside this one";
   edit(survey.members[2].cluster)->set("capabilities", 1022);
-  ASSERT_EQ(obstacles(survey).size(), 1U);
+  ASSERT_EQ(blockers(survey).size(), 1U);
   EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a release before 0.6.0"));
 }
 
@@ -55,8 +53,8 @@ TEST(Obstacles, AFailedSyncNeedsARestart) {
   ClusterSurvey survey = sample_survey();
   EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::done);
   daemon_of(survey, 2, "node")->set("log_failed", true);
-  ASSERT_EQ(obstacles(survey).size(), 1u);
-  EXPECT_NE(obstacles(survey)[0].next.find("restart"), std::string::npos);
+  ASSERT_EQ(blockers(survey).size(), 1u);
+  EXPECT_NE(findings(survey)[0].next.find("restart"), std::string::npos);
   const Health health = health_of(status_of(survey));
   EXPECT_EQ(health.code, ExitCode::no);
   EXPECT_TRUE(health.line.starts_with("degraded: member 2's kv-node could not write"))
@@ -92,7 +90,8 @@ TEST(Obstacles, EachSilentVoterMayBeCutOff) {
   ClusterSurvey survey = sample_survey();
   for (const size_t member : {2, 3}) {
     silence(survey, member);
-    survey.members[member - 1].why = member == 2 ? "Connection refused" : "timed out";
+    survey.members[member - 1].why_code =
+        member == 2 ? ErrorCode::connection_refused : ErrorCode::timed_out;
     set_liveness(survey, 1, member, "down");
   }
   const std::string advice = verdict_text(status_of(survey));
@@ -128,10 +127,10 @@ TEST(Obstacles, TheGroupsOfASplitNetworkAreNamed) {
 TEST(Obstacles, AMemberThatWasPausedOrHasAnOldViewIsNoGroup) {
   ClusterSurvey survey = split_survey();
   set_liveness(survey, 3, 2, "alive");
-  EXPECT_TRUE(obstacles(survey).empty());
+  EXPECT_TRUE(blockers(survey).empty());
   survey = split_survey();
   edit(survey.members[2].status)->set("gossip_lost", true);
-  EXPECT_TRUE(obstacles(survey).empty());
+  EXPECT_TRUE(blockers(survey).empty());
 }
 
 TEST(Obstacles, AMemberThatIsSilentMayBeCutOff) {
@@ -165,6 +164,20 @@ TEST(SlowMembers, TheReplicaIsNamedAndNotItsCoordinator) {
   EXPECT_TRUE(slow_members(survey_with_answers(3, 60'000, 500)).empty()) << "too few answers";
   EXPECT_TRUE(slow_members(survey_with_answers(100, 9'000, 100)).empty()) << "fast enough";
   EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 30'000)).empty()) << "all are slow";
+}
+
+TEST(SlowMembers, OneFastMemberMakesNoOthersSlow) {
+  ClusterSurvey survey = sample_survey();
+  Report replicas = Report::array();
+  for (const unsigned member : {1, 2, 3, 4, 5}) {
+    const unsigned time = member == 1 ? 2'000 : 60'000;
+    if (member > 3)
+      survey.ring["members"].append(Report::object().set("member", member).set("dc", "dc1"));
+    Report replica = Report::object().set("member", member).set("answers", 100);
+    replicas.append(replica.set("mean_us", time).set("lasting_us", time));
+  }
+  daemon_of(survey, 1, "coordinator")->set("replicas", std::move(replicas));
+  EXPECT_TRUE(slow_members(survey).empty());
 }
 
 TEST(SlowMembers, AShortPauseIsNoSlowness) {
@@ -254,9 +267,7 @@ TEST(Impairments, NoOtherMemberCanStopWhileQuorumsWouldNeedALossyOne) {
   const Report keyspace =
       Report::object().set("name", "default").set("n", 3).set("r", 2).set("w", 2);
   survey.ring.set("keyspaces", Report::array().append(keyspace));
-  const auto can_stop = [&](uint64_t member) {
-    return lost_without(survey, status_of(survey)["members"], member).empty();
-  };
+  const auto can_stop = [&](uint64_t member) { return lost_without(survey, member).empty(); };
   EXPECT_TRUE(can_stop(3));
   report_stalls(survey, 1, {2}, 3, 3);
   EXPECT_FALSE(can_stop(3));

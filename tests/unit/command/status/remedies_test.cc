@@ -12,7 +12,6 @@
 #include "libkv/command/admin/member_change.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
-#include "libkv/command/status/obstacles.h"
 #include "libkv/coordinator/keyspace_report.h"
 #include "libkv/ring/member_checks.h"
 #include "libkv/ring/ring_report.h"
@@ -55,6 +54,7 @@ struct Cluster {
       MemberSurvey& member = found.members.emplace_back();
       member.member = info.number;
       member.why = "cannot connect: Connection refused";
+      member.why_code = ErrorCode::connection_refused;
       if (lost.contains(info.number)) continue;
       member.cluster = view;
       member.status = sample_status();
@@ -234,7 +234,7 @@ TEST(Remedies, AFullDiskBlocksWaitingCommands) {
   cluster.rest();
   EXPECT_EQ(
       blockers(cluster.survey()),
-      std::vector<std::string>{"the disk of member 20 is full, so it stores no new values: "
+      std::vector<std::string>{"member 20's kv-node takes deletes only: its disk is full: "
                                "free space there, or, if none can be freed, kv-member remove 20"});
 }
 
@@ -302,7 +302,7 @@ TEST(Remedies, WritesThatFindNoSpaceAreTreatedAsAFullDisk) {
        {"7.log: write: No space left on device", "7.log: write: Disk quota exceeded"}) {
     ClusterSurvey survey = Cluster{map_with(4, {.n = 3})}.survey();
     const auto node = [&] { return edit(survey.members[3].status, "node"); };
-    node()["storage"].set("refusing", error);
+    node()["storage"].set("refusing", error).set("lacks_space", true);
     EXPECT_EQ(text_at(status_of(survey), {"verdict", "next"}),
               "df -h, df -i and quota, as the writes of member 4 find no disk space; then recipe "
               "\"A disk is full\" in troubleshooting.md, or, if no space can be freed, kv-member "

@@ -189,7 +189,9 @@ TEST(Settled, IdleNamesFirstTheMemberThatAPurgeWaitsFor) {
   edit(survey.members[0].status, "repair")->set("purges_wait_for", Report::array().append(3));
   EXPECT_EQ(missing_for_idle(survey), Texts()) << "the list is outdated";
   silence(survey, 3);
-  EXPECT_EQ(missing_for_idle(survey).at(0), "a purge waits for member 3");
+  for (const size_t observer : {1, 2}) set_liveness(survey, observer, 3, "down");
+  EXPECT_EQ(missing_for_idle(survey).at(0),
+            "member 3 is away, so deleted and expired keys are not purged");
 }
 
 TEST(Settled, IdleNamesADaemonThatDoesNotAnswer) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "libkv/command/status/cluster_survey.h"
+#include "libkv/command/status/findings.h"
 
 namespace kv {
 
@@ -131,6 +132,28 @@ inline void silence(ClusterSurvey& survey, size_t member) {
   survey.members[member - 1].status.reset();
   survey.members[member - 1].roots.reset();
   survey.members[member - 1].why = "no answer in 2 s";
+}
+
+inline std::vector<std::string> troubles(const ClusterSurvey& survey) {
+  std::vector<std::string> texts;
+  for (const Finding& finding : findings(survey))
+    if (finding.is_trouble) texts.push_back(finding.text());
+  return texts;
+}
+
+inline std::vector<std::string> codes(const std::vector<Finding>& found) {
+  std::vector<std::string> codes;
+  codes.reserve(found.size());
+  for (const Finding& finding : found) codes.emplace_back(finding.check->code);
+  return codes;
+}
+
+/// Returns the partitions for which kv-can-stop would refuse.
+inline std::vector<uint64_t> lost_without(const ClusterSurvey& survey, uint64_t member) {
+  std::set<uint64_t> lost;
+  for (Finding& finding : findings_without(survey, static_cast<MemberNumber>(member)))
+    lost.merge(finding.partitions);
+  return {lost.begin(), lost.end()};
 }
 
 }  // namespace kv

@@ -1,5 +1,3 @@
-#include "libkv/command/status/voter_majority.h"
-
 #include <gtest/gtest.h>
 
 #include "libkv/command/status/cluster_status.h"
@@ -13,9 +11,11 @@ class VoterMajorityTest : public ::testing::Test {
   VoterMajorityTest() {
     for (MemberSurvey& member : survey_.members) edit(member.status, "gossip")->set("voter", true);
   }
-  bool is_refused(uint64_t member) const {
-    const auto lost = majority_lost_without(survey_, member);
-    return lost && lost->is_avoidable;
+  bool is_refused(uint64_t member) const { return severity_without(member) == Severity::degraded; }
+  std::optional<Severity> severity_without(uint64_t member) const {
+    for (const Finding& each : findings_without(survey_, static_cast<MemberNumber>(member)))
+      if (each.check->code == std::string("majority-at-risk")) return each.severity;
+    return std::nullopt;
   }
 
   ClusterSurvey survey_ = sample_survey();
@@ -38,9 +38,8 @@ TEST_F(VoterMajorityTest, AVoterThatHasLostItsVoteDoesNotCount) {
 
 TEST_F(VoterMajorityTest, ASoleVoterMayStopWithAWarning) {
   survey_.ring.set("voters", Report::array().append(1));
-  EXPECT_TRUE(majority_lost_without(survey_, 1));
-  EXPECT_FALSE(is_refused(1));
-  EXPECT_FALSE(majority_lost_without(survey_, 2));
+  EXPECT_EQ(severity_without(1), Severity::notice);
+  EXPECT_FALSE(severity_without(2));
 }
 
 TEST_F(VoterMajorityTest, UnconfirmedStartsFailALocalQuorumOnlyIfItIsStrict) {

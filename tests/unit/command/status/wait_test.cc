@@ -65,7 +65,8 @@ TEST_F(WaitTest, AFullDiskIsReportedWhileTheWaitLasts) {
     return survey;
   });
   ASSERT_EQ(blocked_by.size(), 2u);
-  EXPECT_TRUE(blocked_by[0].starts_with("the disk of member 2 is full")) << blocked_by[0];
+  EXPECT_TRUE(blocked_by[0].starts_with("member 2's kv-node takes deletes only: its disk is full"))
+      << blocked_by[0];
 }
 
 TEST_F(WaitTest, WhatASurveyThatWasCutOffLacksIsNotSaid) {

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/protocol/messages/detail_codes.h"
 #include "tests/kit/small_ring.h"
 
 namespace kv {
@@ -332,7 +333,7 @@ TEST_F(RepeatedMintTest, ALateTryCoversNothingAndAsksForMoreTime) {
   machine_->on_answer(answer_, at_, &next());
   EXPECT_EQ(take<msg::Merge>().record.siblings.size(), 2U);
   ASSERT_TRUE(actions_.reply);
-  EXPECT_TRUE(std::get<msg::PutDone>(*actions_.reply).detail.starts_with(msg::kTryTooShort));
+  EXPECT_TRUE(std::get<msg::PutDone>(*actions_.reply).detail.starts_with(kTryTooShortMark));
 }
 
 /// A plain delete or put whose client lost its connection, and tried again at another coordinator.

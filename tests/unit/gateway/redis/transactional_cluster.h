@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/gateway/redis/connection/conversation.h"
+#include "libkv/protocol/messages/detail_codes.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
 namespace kv::redis {

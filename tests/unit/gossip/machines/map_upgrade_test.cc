@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/codec/map_codec.h"
+#include "libkv/ring/map_change.h"
 #include "tests/unit/ring/moving_maps.h"
 
 namespace kv {
@@ -38,6 +39,17 @@ TEST_F(MapUpgradeTest, TheReleaseRisesOnceAllMembersWereSeenToRunIt) {
   EXPECT_EQ(agree(), kOldestServedRelease) << "its other daemons were not heard";
   members_[4] = {Liveness::down, kAllDaemons, kOwnRelease};
   EXPECT_EQ(agree(), kOwnRelease);
+}
+
+TEST_F(MapUpgradeTest, AMonitorWaitsForTheReleaseAndKeepsItFromFalling) {
+  const ClientAccess monitor{
+      "watcher", std::string(ClientAccess::kKeyBytes, 'k'), ClientRole::monitor, {}};
+  EXPECT_FALSE(with_client(held_, monitor));
+  ASSERT_EQ(agree(), kOwnRelease);
+  held_ = with_client(held_, monitor).value();
+  members_[4].release = kOldestServedRelease;
+  EXPECT_EQ(agree(), kOwnRelease);
+  EXPECT_EQ(decode_map(encode_map(held_)).value().clients.back(), monitor);
 }
 
 TEST_F(MapUpgradeTest, OnlyADowngradeLowersIt) {

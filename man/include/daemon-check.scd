@@ -1,0 +1,2 @@
+*--check*
+	Check the settings, and exit 0 without opening the data directory or the key file.
