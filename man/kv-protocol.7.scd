@@ -557,7 +557,7 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 	  _strangers_ (members of another cluster that send to it) and _other\_key_ (members that refuse its key).
 	  _cannot\_reach\_itself_ is true if it is displaced only because its own address does not lead to it. _shared\_settings_ maps
 	  the settings on which all members must agree to their values, as text.
-	- coordinator: _replicas_ (member, answers, mean\_us, lasting\_us), the response times of the last five to ten seconds.
+	- coordinator: _replicas_ (member, answers, mean\_us, lasting\_us, typical\_us), the response times of the last five to ten seconds.
 	  _asker\_role_ is the role of the client that asks, if it has a key of its own.
 	- node: _start\_judged_, _verdict\_is\_overdue_, _log\_failed_, _copies\_damaged_ and _copies\_not\_mended_ (placement,
 	  partition), _size\_limits_ (keyspace, bytes, share), _intents_ and _oldest\_intents_ (keyspace, age\_us). The last two are

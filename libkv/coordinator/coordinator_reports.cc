@@ -118,7 +118,8 @@ Report CoordinatorService::status(const Report& arguments, const ClientAccess* a
                         .set("member", member)
                         .set("answers", sum.count)
                         .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean())))
-                        .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting))));
+                        .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting)))
+                        .set("typical_us", static_cast<uint64_t>(microseconds_of(sum.typical))));
   }
   report.set("replicas", std::move(replicas));
   Report avoided = Report::array();

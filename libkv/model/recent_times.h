@@ -19,6 +19,7 @@ class RecentTimes {
     /// not raise it. In that mean each duration is weighted by its length, so that many quick
     /// answers hide no pauses that recur. Zero if those slices cover less than three seconds.
     Duration lasting{};
+    Duration typical{};  ///< The same for half of the slices.
     Duration mean() const { return count == 0 ? Duration() : total / static_cast<int64_t>(count); }
   };
 
@@ -48,6 +49,7 @@ class RecentTimes {
     // The unused places hold zero, and sort first.
     std::sort(means.begin(), means.end());
     sum.lasting = means[kSlices - used + used / 4];
+    sum.typical = means[kSlices - used + used / 2];
     return sum;
   }
 

@@ -63,7 +63,7 @@ std::map<uint16_t, Duration> SlowMembers::long_avoided(Instant now) const {
   std::map<uint16_t, Duration> avoided;
   for (const auto& [number, member] : members_)
     if (member.avoided_since && member.judged_at - *member.avoided_since >= kVerdictLife &&
-        now - member.judged_at < kVerdictLife)
+        now - member.judged_at < kVerdictLife && member.slow_latency >= 10 * member.usual_latency)
       avoided[number] = member.slow_latency;
   return avoided;
 }
@@ -72,6 +72,7 @@ void SlowMembers::Member::judge(Duration usual, double rate, double total_rate) 
   if (mean() > 3 * usual + kLatencyNoise) {
     strikes = std::min(strikes + 1, kStrikesMax);
     slow_latency += (mean() - slow_latency) / 4;
+    usual_latency += (usual - usual_latency) / 4;
     if (strikes == 1) return;
     limit = std::max(kRateKept[strikes] * (limit == 0 ? rate : std::min(limit, rate)),
                      1 / seconds_of(kRequestGapMax));

@@ -38,7 +38,8 @@ class SlowMembers {
   /// Returns true if the member has stayed slow although its limit has fallen repeatedly.
   bool is_slow(uint16_t member, Instant now) const;
   /// Returns the members whose limit has stayed far below another's rate for ten seconds, each with
-  /// its latency when it was slow. With so little to do, such a member often answers quickly.
+  /// its latency when it was slow, if that was ten times the usual one. With so little to do, such
+  /// a member often answers quickly.
   std::map<uint16_t, Duration> long_avoided(Instant now) const;
 
  private:
@@ -50,7 +51,8 @@ class SlowMembers {
     Instant free_at{};               ///< The limit allows the next request then.
     Instant judged_at{};
     std::optional<Instant> avoided_since = {};
-    Duration slow_latency{};  ///< A moving average over the slow comparisons.
+    Duration slow_latency{};   ///< A moving average over the slow comparisons.
+    Duration usual_latency{};  ///< That of the other members at the same times.
 
     Duration mean() const { return latencies / answers; }
     void judge(Duration usual, double rate, double total_rate);

@@ -97,3 +97,30 @@ drill_bad_link() {
 @test "drill: a link loses 30 % of its packets" {
   drill_bad_link 'numgen random mod 10 < 3'
 }
+
+# Prints the members that kv-status calls slow or pausing.
+named_as_slow() {
+  kv-status --json --timeout 60s | jq -r '.findings[] | select(.code == "member-slow" or .code == "link-lossy").evidence'
+}
+
+# bats test_tags=drill
+@test "drill: an even overload names no member, and one at a tenth of its speed is named" {
+  start_cluster 5 --encrypted --partitions 16
+  kv-access add load --role write >load.toml
+  local load=(kv-bench --config load.toml --records 200 --value-bytes 500000 --timeout 60s) end
+  "${load[@]}" --workload load >/dev/null
+  in_background "${load[@]}" --workload a --clients 48 --threads 2 --seconds 120 >/dev/null
+  for ((end = SECONDS + 120; SECONDS < end; )); do named_as_slow >>named; done
+  assert_file_empty named
+
+  in_background kv-bench --config load.toml --workload a --records 200 --clients 8 --seconds 60 --timeout 60s >/dev/null
+  in_background python3 -c '
+import os, signal, sys, time
+for _ in range(350):
+    os.kill(int(sys.argv[1]), signal.SIGSTOP)
+    time.sleep(0.09)
+    os.kill(int(sys.argv[1]), signal.SIGCONT)
+    time.sleep(0.01)' "$(pid_of 4 node)"
+  await 30 eval 'named_as_slow >named && [[ -s named ]]'
+  assert_equal "$(grep -v '^member 4 ' named)" ''
+}

@@ -213,6 +213,7 @@ void read_fields(const FieldReader& in, CoordinatorReport::ReplicaTimes* times) 
   in["answers"].read(&times->answers);
   in["mean_us"].read(&times->mean_us);
   in["lasting_us"].read(&times->lasting_us);
+  in["typical_us"].read(&times->typical_us);
 }
 
 void read_fields(const FieldReader& in, CoordinatorReport::Stalls* link) {

@@ -120,7 +120,7 @@ struct CoordinatorReport : DaemonReport {
   struct ReplicaTimes {
     MemberNumber member = 0;
     uint64_t answers = 0, mean_us = 0;
-    ReportedNumber lasting_us;
+    ReportedNumber lasting_us, typical_us;  ///< See model/recent_times.h.
   };
   /// A member whose kv-node is on probation (coordinator/plan/routing.h).
   struct Stalls {

@@ -37,14 +37,18 @@ std::string milliseconds_text(uint64_t microseconds) {
 /// the member's data centre, or nothing if there are none. The fastest would not do: in an
 /// overload, the coordinator's own member or one without hot keys can be far ahead of all the
 /// others.
-template <typename TimeOf>
+///
+/// When an overload ends, the members' lasting times fall at slightly different moments. Their
+/// typical times fall two seconds later, so those are compared with.
 std::optional<uint64_t> time_of_peers(const ClusterSurvey& survey, const MemberSurvey& observer,
-                                      MemberNumber member, TimeOf time_of) {
+                                      MemberNumber member) {
   const std::string dc = dc_of(survey, member);
   std::vector<uint64_t> times;
-  for (const CoordinatorReport::ReplicaTimes& other : observer.coordinator().replicas)
-    if (other.member != member && dc_of(survey, other.member) == dc)
-      times.push_back(time_of(other));
+  for (const CoordinatorReport::ReplicaTimes& other : observer.coordinator().replicas) {
+    if (other.member == member || dc_of(survey, other.member) != dc) continue;
+    const uint64_t typical = other.typical_us.value_or(other.lasting_us.value_or(0));
+    times.push_back(typical != 0 ? typical : other.mean_us);
+  }
   if (times.empty()) return std::nullopt;
   std::ranges::sort(times);
   return times[(times.size() - 1) / 2];
@@ -53,18 +57,13 @@ std::optional<uint64_t> time_of_peers(const ClusterSurvey& survey, const MemberS
 /// Returns each member's lasting answer times, and those of its peers with the same weights.
 std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> compare_answers(
     const ClusterSurvey& survey) {
-  // A short pause of the others must not hide a slow member.
-  const auto lasting_or_mean = [](const CoordinatorReport::ReplicaTimes& times) {
-    return times.lasting_us > 0U ? times.lasting_us.value_or(0) : times.mean_us;
-  };
   std::map<uint64_t, std::pair<AnswerTimes, AnswerTimes>> times;
   for (const MemberSurvey& observer : survey.members) {
     for (const auto& replica : observer.coordinator().replicas) {
       const uint64_t lasting =
           KV_PLANTED(pause_is_slowness) ? replica.mean_us : replica.lasting_us.value_or(0);
-      if (lasting == 0) continue;
       const std::optional<uint64_t> peers =
-          time_of_peers(survey, observer, replica.member, lasting_or_mean);
+          lasting != 0 ? time_of_peers(survey, observer, replica.member) : std::nullopt;
       if (!peers) continue;
       times[replica.member].first.add(replica.answers, lasting);
       times[replica.member].second.add(replica.answers, *peers);
@@ -78,12 +77,7 @@ std::vector<SlowMember> sole_avoided_member(const ClusterSurvey& survey) {
   std::map<MemberNumber, AnswerTimes> avoided;
   for (const MemberSurvey& observer : survey.members)
     for (const auto& replica : observer.coordinator().avoided)
-      if (replica.mean_us >= kAvoidedMicroseconds &&
-          replica.mean_us >=
-              kSlowFactor * time_of_peers(survey, observer, replica.member, [](const auto& peer) {
-                              return peer.mean_us;
-                            }).value_or(0))
-        avoided[replica.member].add(1, replica.mean_us);
+      if (replica.mean_us >= kAvoidedMicroseconds) avoided[replica.member].add(1, replica.mean_us);
   if (avoided.size() != 1) return {};
   const auto& [member, times] = *avoided.begin();
   return {{member, "member " + std::to_string(member) +

@@ -180,6 +180,15 @@ TEST(SlowMembers, OneFastMemberMakesNoOthersSlow) {
   EXPECT_TRUE(slow_members(survey).empty());
 }
 
+TEST(SlowMembers, TheLastToRecoverFromAnOverloadIsNotSlow) {
+  ClusterSurvey survey = survey_with_answers(100, 60'000, 500);
+  Report recovering = Report::array();
+  for (Report replica : elements_at(*survey.members[0].status, {"coordinator", "replicas"}))
+    recovering.append(replica.set("typical_us", 60'000));
+  daemon_of(survey, 1, "coordinator")->set("replicas", std::move(recovering));
+  EXPECT_TRUE(slow_members(survey).empty());
+}
+
 TEST(SlowMembers, AShortPauseIsNoSlowness) {
   EXPECT_TRUE(slow_members(survey_with_answers(100, 60'000, 500, false)).empty());
 }
