@@ -532,7 +532,7 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 	dc, rack, host, weight, daemons, slots, first\_slots, and the _endpoint_ of its coordinator.
 
 	_release_ is the release in the cluster map, as text with its major and minor number. Each member that was heard has its own
-	_release_.
+	_release_. _release\_needed_ is the minor number of the oldest release that can read the map; older members are ignored.
 
 	_wall\_time_ is the host's time and _cluster\_time_ the cluster's. The latter is 0 until a second clock confirms this
 	member's; if that takes over two seconds, _time\_is\_disputed_ is true. _capabilities_ is described in

@@ -86,7 +86,8 @@ something that they need is marked.
 	- _siblings_, the number of concurrent values, including equal ones
 
 *--expiry*
-	With *--jsonl*: add _timestamp_ and _size_, and a null _expiry_ for values that never expire.
+	With *--jsonl*: add _timestamp_ and _size_, and a null _expiry_ for values that never expire. In a keyspace with a time to live,
+	such values have _"never"_, also without this option.
 
 *--siblings*
 	With *--jsonl*: print one line per sibling, with its _dot_ and the _context_ that covers all siblings. *kv-put --jsonl*
@@ -163,8 +164,8 @@ Export two fields to a spreadsheet:
 $ kv-scan --prefix user: --csv --column name --column city >users.csv
 ```
 
-Copy a keyspace with its expiry times. Values without one get the target's time to live, if any, unless you add *--expiry* and
-*kv-put --keep-expiry*.
+Copy a keyspace with its expiry times. If only the target has a time to live, values without an expiry get it, unless you add
+*--expiry* and *kv-put --keep-expiry*.
 
 ```
 $ kv-scan --jsonl | kv-put --jsonl --keyspace copy

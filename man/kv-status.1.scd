@@ -83,7 +83,7 @@ _trouble:_
 
 _finding:_
 	Requests fail (_outage_), members are catching up, or a member or daemon is down. The last becomes a trouble if it holds up a
-	refill, a move, a purge or the voters.
+	refill or a purge, or if a move waits for that kv-repair.
 
 _upgrade:_
 	The members run different releases (_release-differs_). This alone leaves the cluster healthy.

@@ -208,8 +208,8 @@ void GossipService::on_frame(PeerId from, Frame frame, Instant now) {
     dispatch(from, frame, now, identity_, directory_.cluster(), environment_.log, &counters_,
              handler);
   };
-  is_too_old(detector_.release_of(head.from)) ? hand_to(HeartbeatReceiver{receiver})
-                                              : hand_to(receiver);
+  detector_.table().ignores(detector_.release_of(head.from)) ? hand_to(HeartbeatReceiver{receiver})
+                                                             : hand_to(receiver);
   if (counters_.wrong_cluster == foreign) return;
   tell_own_cluster(from, frame);
   if (head.from == 0 || head.from == self_.number || now < next_description_) return;
@@ -221,7 +221,7 @@ void GossipService::on_heartbeats(const msg::Heartbeats& heartbeats, AskerId ask
                                   GossipActions& actions) {
   const Release release = heartbeats.rows.empty() ? detector_.release_of(heartbeats.from)
                                                   : release_of(heartbeats.rows[0].capabilities);
-  if (is_too_old(release)) return detector_.on_heartbeats(heartbeats, now, actions);
+  if (detector_.table().ignores(release)) return detector_.on_heartbeats(heartbeats, now, actions);
   spread_.on_heard(heartbeats.from, asker, heartbeats.epoch, now, actions);
   if (identity_.is_displaced() || !spread_.held()) return;
   // A member that the map does not lead to hears no heartbeats: only a reply tells it of a newer

@@ -54,10 +54,13 @@ void LivenessLog::look(const FailureDetector& detector, Log& log) {
                                    {"was", to_string(before.state.liveness)},
                                    {"is", to_string(state.liveness)}});
     }
-    if (is_too_old(state.release) && !is_too_old(before.state.release)) {
-      log.error("member_too_old", {{"member", member},
-                                   {"why", "it runs " + too_old_text() + ", and is ignored"},
-                                   {"next", "upgrade it, and restart its daemons"}});
+    if (detector.table().ignores(state.release) &&
+        !detector.table().ignores(before.state.release)) {
+      log.error("member_too_old",
+                {{"member", member},
+                 {"why", "it runs " + too_old_text(detector.table().release_needed()) +
+                             ", and is ignored"},
+                 {"next", "upgrade it, and restart its daemons"}});
     }
     if (((state.daemons_up ^ before.state.daemons_up) & ~kIsUnheard) != 0) {
       log.info("member_daemons", {{"member", member}, {"up", daemons_listed(state.daemons_up)}});

@@ -13,8 +13,9 @@ using Release = uint8_t;
 inline constexpr Release kOwnRelease = 7;
 inline constexpr Release kOldestServedRelease = kOwnRelease - 1;
 
-constexpr bool is_too_old(Release release) {
-  return release != 0 && release < kOldestServedRelease;
+/// For a member, `needed` is ClusterMap::release_needed().
+constexpr bool is_too_old(Release release, Release needed = kOldestServedRelease) {
+  return release != 0 && release < needed;
 }
 
 /// Announces a release in the messages' field `capabilities`, which 0.6.0 relays unchanged. On the
@@ -44,8 +45,8 @@ inline std::string release_text(Release release) {
 }
 
 /// Returns `a release before 0.6.0`.
-inline std::string too_old_text() {
-  return "a release before " + release_text(kOldestServedRelease) + ".0";
+inline std::string too_old_text(Release needed = kOldestServedRelease) {
+  return "a release before " + release_text(needed) + ".0";
 }
 
 }  // namespace kv

@@ -173,7 +173,7 @@ struct ClusterMap {
     return std::ranges::count(clients, ClientRole::monitor, &ClientAccess::role) > 0;
   }
   /// Returns the oldest release that can read this map. `release` does not fall below it, and older
-  /// members cannot join.
+  /// members cannot join, and are ignored.
   Release release_needed() const { return has_monitors() ? Release{7} : kOldestServedRelease; }
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);

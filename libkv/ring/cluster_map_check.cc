@@ -216,9 +216,10 @@ Status check_clients(const ClusterMap& map) {
     keys.push_back(client.key);
   }
   if (map.has_monitors() && map.release < map.release_needed())
-    return fail(ErrorKind::invalid,
-                "the role monitor needs release 0.7 on all members: upgrade those that kv-status "
-                "shows with an older one, and start those that are down");
+    return fail(
+        ErrorKind::invalid,
+        "the role monitor needs release 0.7 on all members: upgrade those that kv-status "
+        "shows with an older one, start those that are down, and retry after a few seconds");
   if (has_duplicate(names)) return breach("two clients of one name");
   if (has_duplicate(keys)) return breach("two clients of one key");
   return {};

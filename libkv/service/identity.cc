@@ -40,8 +40,9 @@ void Identity::on_map(const MapPointer& map) {
 
 void Identity::on_view(const View& view) {
   too_old_.clear();
+  const Release needed = view.map ? view.map->release_needed() : kOldestServedRelease;
   for (const auto& [member, seen] : view.liveness)
-    if (member != self_ && is_too_old(seen.release)) too_old_.insert(member);
+    if (member != self_ && is_too_old(seen.release, needed)) too_old_.insert(member);
 }
 
 /// The endpoint is bound after the service is opened, and before its first tick or frame.

@@ -101,7 +101,7 @@ assert_calls() {
 @test "nothing is restarted if a member's release is too old" {
   add_member_2
   TOO_OLD=true assert_exit 1 kv-rolling-restart 2
-  assert_message 'a release before 0.6.0 runs on member 1'
+  assert_message 'a release that is too old runs on member 1'
   assert_file_empty calls
 }
 

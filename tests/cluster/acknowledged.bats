@@ -33,8 +33,9 @@ saved_keys() {
   kv-backup --verify backups >complete
 
   kv-cluster kill 4 kv-node
-  assert_exit 3 kv-dump --timeout 1s
-  assert_message 'members 3, 4 could not be read'
+  # On a busy machine, the members that have just started may not count or answer within the second.
+  names_both() { assert_exit 3 kv-dump --timeout 1s && assert_message 'members 3, 4 could not be read'; }
+  await 60 names_both
   assert_exit 3 kv-backup --quiet --keep 1 --timeout 1s backups
   assert_message 'the backup of keyspace default is incomplete'
   assert_exit 1 kv-backup --verify backups

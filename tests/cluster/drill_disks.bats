@@ -155,8 +155,9 @@ END
   kv-cluster kill 4
   kv-cluster wipe 4
   kv-cluster start 4
-  await 40 status_says 'member 4 cannot finish its refill while member 5 is away: .* kv-member dead 5'
-  await_reason 1 'member 4 cannot finish its refill while member 5 is away' kv-wait --settled --timeout 3s
+  await 40 status_says 'member 5 is away, so member 4 cannot finish refilling'
+  await 20 status_says 'cure: .* kv-member dead 5'
+  await_reason 1 'member 5 is away, so member 4 cannot finish refilling' kv-wait --settled --timeout 3s
   follow_advice 'kv-cluster start 5'
   assert_nothing_is_lost
 }
@@ -248,7 +249,7 @@ start_with_shared_tables() {
   in_background kv-member add "4=$(endpoint 4 gossip)" --yes --wait >plan 2>progress
   await 100 grep 'the disk of member 4 is full.*kv-member remove 4' progress
   assert_equal "$(grep 'is full' progress | grep -c 'are left')" 0
-  await_reason 1 'the disk of member 4 is full' kv-wait --settled --timeout 3s
+  await_reason 1 "member 4's kv-node takes .*: free space there" kv-wait --settled --timeout 3s
   by_hand() { kv-wait --settled --timeout 1s || true; }
   condition='no space can be freed' follow_advice 'kv-member remove 4'
   status_is '[.members[] | .member] == [1, 2, 3]'

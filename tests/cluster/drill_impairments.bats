@@ -7,7 +7,8 @@ load networks
 
 # assert_impaired MEMBER CAUSE
 assert_impaired() {
-  kv-metrics >metrics
+  # A coordinator at its limit lets some surveys in.
+  await 20 eval 'kv-metrics >metrics && grep "^kv_member_impaired.* 1$" metrics | grep -qv slow'
   assert_equal "$(grep '^kv_member_impaired.* 1$' metrics | grep -v slow)" "kv_member_impaired{member=\"$1\",cause=\"$2\"} 1"
 }
 

@@ -43,8 +43,8 @@ move_address() {
   lose_machines 4 5
   await 30 kv-member dead 4 --yes
   await 30 kv-member dead 5 --yes
-  assert_named 1 'keyspace cp needs 2 more hosts'
-  await_reason 1 'needs 2 more hosts' kv-wait --settled --timeout 1s
+  assert_named 1 'keyspaces cp, default, strict need 2 more hosts'
+  await_reason 1 'need 2 more hosts' kv-wait --settled --timeout 1s
   follow_advice 'kv-cluster add'
   status_is '[.members[] | .member] == [1, 2, 3, 6, 7]'
   assert_nothing_is_lost
@@ -54,7 +54,7 @@ move_address() {
   start_drill 3
   lose_machines 3
   await 30 kv-member dead 3 --yes
-  assert_named 1 'keyspace default needs 1 more host'
+  assert_named 1 'keyspaces cp, default, strict need 1 more host'
   mkdir -p "$KV_CLUSTER_DIR"/member-{3,4/data}
   sed 's/^member = 3/member = 4/; /^directory/s/member-3/member-4/' lost-3/kv.toml >"$(settings_of 4)"
   kv-cluster start 4
@@ -72,7 +72,7 @@ move_address() {
   by_hand() { kv-keyspace alter cp --placement dc1=3; }
   await 30 kv-member dead 2 --yes
   await 30 kv-member dead 4 --yes
-  assert_named 1 'keyspace cp needs 2 more hosts in dc2'
+  assert_named 1 'keyspaces cp, .*strict need 2 more hosts in dc2'
   follow_advice 'A data centre is lost'
   assert_gets cp 30 value
 

@@ -177,7 +177,7 @@ load networks
 #!/bin/sh
 case $1 in
   restart) echo "$2" >>asked ;;
-  list-units) ;;
+  list-units | show) ;;
   *) [ "$3" = kv-node@2 ] ;;
 esac
 END
@@ -186,7 +186,8 @@ END
   assert_exit 2 kv-rolling-restart
   grep -q 'no member has units on this host' err
   # Member 3's settings were only copied here.
-  nsenter -t "$host" -m sh -c 'mkdir /etc/kv && touch /etc/kv/member-2.toml /etc/kv/member-3.toml'
+  nsenter -t "$host" -m sh -c 'mkdir /etc/kv && cp "$0" /etc/kv/member-2.toml && touch /etc/kv/member-3.toml' \
+    "$KV_CLUSTER_DIR/member-2/kv.toml"
   assert_exit 2 kv-rolling-restart 2 3
   assert_message 'member 3 has no units on this host'
   assert_exit 0 kv-rolling-restart

@@ -149,7 +149,7 @@ load members
   kv-cluster stop 2
   cut -f 1 pairs | kv-get --tsv - | cmp - pairs
   kv-scan --tsv --r 1 | cmp - pairs
-  await 30 sh -c 'kv-status 2>&1 | grep -q "trouble: member 1 cannot finish its refill while member 2 is away"'
+  await 30 sh -c 'kv-status 2>&1 | grep -q "trouble: member 2 is away, so member 1 cannot finish refilling"'
   # The empty copy alone is no answer.
   kv-cluster stop 3 kv-node
   kv-cluster stop 4 kv-node

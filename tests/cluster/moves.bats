@@ -50,7 +50,7 @@ load members
   (assert_exit 5 kv-cluster remove 3) 3>&- &
   local removing=$!
   await 60 eval 'kv-member --json | jq -e ".[2].state == \"leaving\""'
-  kv-status 2>/dev/null | grep -x 'trouble: moves of partitions are paused: kv-member resume'
+  kv-status 2>/dev/null | grep -A 1 -x 'trouble: moves of partitions are paused .moves-paused.' | grep 'cure: kv-member resume'
   kv-member undo 3 --yes
   wait "$removing"
   kv-member resume --yes
@@ -82,7 +82,7 @@ remove_without_repair() {
   seq -f $'key-%g\tvalue' 1000 | kv-put --tsv
   kv-cluster "$1" 3 kv-repair
   timeout 200 kv-member remove 2 --yes --wait >out 2>err 3>&- &
-  local waiting=$! named="moves wait for member 3's kv-repair, which does not answer: it has 4 partitions"
+  local waiting=$! named="there is no answer from member 3's kv-repair, so moves wait for it"
   is_held_up_alone() { [[ $(copies) == '16 4 12 16' ]]; }
   is_named() { kv-status 2>/dev/null | grep -q "^trouble: $named"; }
   await 120 is_held_up_alone

@@ -12,7 +12,7 @@ load commands
   run cat out
   assert_line --index 0 --regexp "^cluster [0-9a-f]{32} epoch $epoch partitions 64 members 3\$"
   assert_line --index 1 --regexp \
-    '^MEMBER +DC +HOST +SEEN +DAEMONS +EPOCH +SLOTS +KEYS +DISK +HINTS +OWED +REFILLING +PROVEN +RECLAIMABLE$'
+    '^MEMBER +DC +HOST +SEEN +DAEMONS +EPOCH +SLOTS +KEYS +DISK +HINTS +OWED +REFILLING +PROVEN +RECLAIMABLE +RELEASE$'
   assert_equal "$(wc -l <out)" 5
   for member in 1 2 3; do
     assert_equal "$(column SEEN "$member")" alive

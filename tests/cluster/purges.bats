@@ -9,7 +9,7 @@ assert_each_holds() {
 }
 
 waits_for_member_3() {
-  kv-status 2>/dev/null | grep -q 'are not purged: member 3 is away'
+  kv-status 2>/dev/null | grep -q "member 3's kv-node, so deleted and expired keys are not purged"
 }
 
 # The values with a ttl count once they have expired.

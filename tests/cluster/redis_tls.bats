@@ -44,7 +44,7 @@ secure_cli() { # CERTIFICATE WORD…
   curl -s "$metrics/metrics" | grep '^kv_redis_certificate_expiry_timestamp_seconds [1-9]'
 
   (umask 077 && grep -v ^password_file redis.toml >open.toml && grep -v ^private_key_file redis.toml >half.toml)
-  assert_exit 2 kv-redis --config open.toml --listen "tcp://0.0.0.0:$port"
+  KV_ALLOW_LOCAL_USERS=true assert_exit 2 kv-redis --config open.toml --listen "tcp://0.0.0.0:$port"
   grep -q 'needs password_file' err
   assert_exit 2 kv-redis --config half.toml
   assert_message 'needs both redis.certificate_file and redis.private_key_file'

@@ -16,7 +16,7 @@ on_host() {
   nsenter -t "$host" -n "$@"
 }
 
-as_client=(env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG=client.toml)
+as_client=(env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG=client.toml KV_ALLOW_LOCAL_USERS=true)
 
 # counts gets|puts: prints how many have arrived at each member's coordinator.
 counts() {

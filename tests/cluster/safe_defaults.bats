@@ -140,12 +140,15 @@ edit_each() {
   kv-keyspace alter "$cp" --ttl 1h
   kv-backup --quiet --keyspace "$cp" backups
   local scan load
-  for scan in 'kv-scan --jsonl' 'kv-scan --jsonl --unordered' 'kv-dump --from backups --jsonl'; do
+  for scan in 'kv-scan --jsonl' 'kv-scan --jsonl --unordered --expiry' 'kv-dump --from backups --jsonl'; do
     for load in kv-put kv-txn; do
       $scan | jq -c ".value = \"$load\"" | $load --jsonl
       assert_equal "$(kv-get lasting) $(expiry_of lasting)" "$load null"
     done
   done
+  kv-keyspace alter "$other" --ttl 1h
+  kv-scan --jsonl --siblings | kv-put --jsonl --keyspace "$other"
+  assert_equal "$(expiry_of --keyspace "$other" lasting)" null
   for load in kv-put kv-txn; do
     $load --jsonl --ttl 2h <<<"{\"key\":\"$load\",\"value\":\"1\",\"expiry\":\"never\"}"
     [[ $(expiry_of "$load") == 20* ]]
@@ -184,6 +187,10 @@ edit_each() {
   assert_equal "$(values_of --keyspace "$other" several)" old
   jq -c '.value |= .[:1]' large | kv-put --jsonl --keyspace "$other"
   assert_equal "$(values_of --keyspace "$other" several)" 'a b c'
+  # A later value of the key makes all of those rejects obsolete.
+  { jq -c 'if .value == "a" then .value *= 1100000 else . end' lines && echo '{"key":"several","value":"last"}'; } |
+    KV_VALUE_BYTES_MAX=2MiB assert_exit 2 kv-put --jsonl --keyspace "$other" --rejects obsolete
+  assert_equal "$(cat obsolete 2>/dev/null)$(values_of --keyspace "$other" several)" last
   kv-keyspace create "$other-lww" --lww
   assert_exit 2 kv-put --jsonl --keyspace "$other-lww" <lines
   grep -q 'stored 2, rejected 2' err

@@ -136,7 +136,7 @@ is_removed() { kv-cluster log 1 kv-node | grep -q dropped_keyspaces_removed; }
   seq -f 'page:%g' 30 | kv-del --w all --timeout 60s -
   is_shown() { ! at_most reclaimable_bytes 2500000; }
   await 60 is_shown
-  status_has ' RECLAIMABLE$'
+  status_has ' RECLAIMABLE '
   kv-repair-now --reclaim --json --timeout 120s >freed
   jq -e 'length == 3 and all(.bytes_before - .bytes_after > 2000000)' freed || fail "$(<freed)"
   at_most keys 271

@@ -218,7 +218,9 @@ class VerdictTrial {
   }
 
   void expect_equal(const std::string& command, Outages judged, const Outages& seen) {
-    expect(judged.size() == seen.size(), command + " judges other data centres");
+    // A centre without a coordinator appears only for a keyspace that no client can use.
+    for (const auto& [where, outage] : judged)
+      expect(seen.contains(where) || outage.count() > 0, command + " judges a dark data centre");
     for (const auto& [where, outage] : seen)
       expect(judged[where] == outage, command + " says that in " + where.first + " and keyspace " +
                                           where.second + " fail " + text_of(judged[where]) +

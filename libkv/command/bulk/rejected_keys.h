@@ -1,6 +1,7 @@
 // Finds the rejects of a stream whose retry would undo a later record. Pure. Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -22,7 +23,8 @@ struct RecordOutline {
   Hash128 key;
   uint64_t place;
   bool has_context;
-  bool is_sibling;  ///< Its line is one of several for its key.
+  bool is_sibling;              ///< Its line is one of several for its key.
+  bool replaces = !is_sibling;  ///< Its retry would replace the key's values, and not add to them.
 };
 
 /// The reason for rejecting a sibling if RejectedKeys::contains() its key.
@@ -35,12 +37,12 @@ class RejectedKeys {
  public:
   bool empty() const { return rejects_.empty(); }
   /// Returns true if the retry of a reject will replace the values of this record's key.
-  bool contains(const RecordOutline& record) const { return rejects_.contains(record.key); }
-  /// The record must have the source of its rejected line (source_for_retry()).
+  bool contains(const RecordOutline& record) const {
+    const auto [first, end] = rejects_.equal_range(record.key);
+    return std::any_of(first, end, [](const auto& each) { return each.second.replaces; });
+  }
   void add(const RecordOutline& record, Tag tag) {
-    // The retry of a sibling only adds it.
-    if (!record.is_sibling)
-      rejects_.emplace(record.key, Reject{record.place, record.has_context, tag});
+    rejects_.emplace(record.key, Reject{record.place, record.has_context, record.replaces, tag});
   }
 
   /// Returns the rejects that must be dropped, now that `stored` has been put in this mode.
@@ -51,7 +53,8 @@ class RejectedKeys {
       const auto each = next++;
       // Two puts with contexts are meant to become siblings.
       const bool is_concurrent = mode == PutMode::over_context && each->second.has_context;
-      if (each->second.place < stored.place && !is_concurrent)
+      const bool is_its_sibling = stored.is_sibling && !each->second.replaces;
+      if (each->second.place < stored.place && !is_concurrent && !is_its_sibling)
         tags.push_back(rejects_.extract(each).mapped().tag);
     }
     return tags;
@@ -60,7 +63,7 @@ class RejectedKeys {
  private:
   struct Reject {
     uint64_t place;
-    bool has_context;
+    bool has_context, replaces;
     Tag tag;
   };
   std::multimap<Hash128, Reject> rejects_;

@@ -23,17 +23,15 @@ JsonLine more_members(const Sibling& sibling, const ShowOptions& options,
     // `[s1:2]`: the brackets are a context's.
     members.text("dot", shown.substr(1, shown.size() - 2));
   }
-  if (options.meta) {
-    members.text("timestamp", time_text(sibling.timestamp));
-    sibling.expiry ? members.text("expiry", time_text(*sibling.expiry)) : members.null("expiry");
-    members.number("size", sibling.value.size());
-  } else if (sibling.expiry) {
+  if (options.meta) members.text("timestamp", time_text(sibling.timestamp));
+  if (sibling.expiry) {
     members.text("expiry", time_text(*sibling.expiry));
-  } else if (!source.empty()) {
-    members.null("expiry");  // An edit of this line must not get the keyspace's time to live.
   } else if (options.has_ttl) {
     members.text("expiry", kNeverText);
+  } else if (options.meta || !source.empty()) {
+    members.null("expiry");  // At its source, a line with a context then stays without one.
   }
+  if (options.meta) members.number("size", sibling.value.size());
   return members;
 }
 

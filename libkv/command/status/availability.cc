@@ -83,13 +83,17 @@ class OutageJudge {
     }
   }
 
-  Outage judge(const Sight& sight) {
+  /// Returns the keyspaces for which a centre that was judged has replicas.
+  const std::set<std::string>& served() const { return served_; }
+
+  Outage judge(const Sight& sight, const std::set<std::string>& skipped = {}) {
     Outage outage;
     for (const Placement& placement : placements_) {
       for (size_t partition = 0; partition < placement.table.size(); ++partition) {
         const RowState row = state_of(sight, placement, partition);
         for (const Report& keyspace : elements_at(survey_.ring, {"keyspaces"})) {
-          if (!is_placed_by(keyspace, placement)) continue;
+          if (!is_placed_by(keyspace, placement) || skipped.contains(text_at(keyspace, {"name"})))
+            continue;
           const Service service = service_of(sight, row, keyspace);
           if (!service.reads) outage.reads.insert(partition);
           if (!service.writes) outage.writes.insert(partition);
@@ -187,6 +191,7 @@ class OutageJudge {
     const std::optional<QuorumRule> r = rule_for(sight, row, keyspace, "r"),
                                     w = rule_for(sight, row, keyspace, "w");
     const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
+    if (r && w) served_.insert(text_at(keyspace, {"name"}));
     Service service;
     if (r) service.reads = is_cp ? r->is_met(row.voting) : serves_ap_reads(row, keyspace, *r);
     if (w)
@@ -205,6 +210,7 @@ class OutageJudge {
   const std::set<Copy> refilling_, silent_, unjudged_;
   std::vector<Placement> placements_;
   MemberSet full_;
+  std::set<std::string> served_;
   std::map<std::string, uint32_t> dc_numbers_;
   std::map<MemberNumber, uint32_t> dc_number_of_;
 };
@@ -215,17 +221,21 @@ std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber 
   const MemberSet absent = stopped != 0 ? unreliable_without(survey, stopped) : MemberSet();
   MemberSet up = serving_members(survey);
   for (const MemberNumber member : absent) up.erase(member);
+  const auto is_preferred = [&](const MemberSurvey& member) {
+    return stopped != 0 ? !absent.contains(member.member) : member.is_named;
+  };
   std::vector<const MemberSurvey*> coordinators;
-  std::set<std::string> named_dcs;
+  std::set<std::string> dcs_with_preferred;
   for (const MemberSurvey& member : survey.members) {
-    if (!member.cluster || member.member == stopped || is_declared_dead(survey, member.member))
+    if (!member.cluster || member.member == stopped || is_declared_dead(survey, member.member) ||
+        is_ignored(survey, member.member))
       continue;
     coordinators.push_back(&member);
-    if (member.is_named && stopped == 0) named_dcs.insert(dc_of(survey, member.member));
+    if (is_preferred(member)) dcs_with_preferred.insert(dc_of(survey, member.member));
   }
   std::set<Sight> sights;
   for (const MemberSurvey* member : coordinators)
-    if (member->is_named || !named_dcs.contains(dc_of(survey, member->member)))
+    if (is_preferred(*member) || !dcs_with_preferred.contains(dc_of(survey, member->member)))
       sights.insert(sight_of(survey, *member, up));
   if (sights.empty()) sights.insert({stopped != 0 ? dc_of(survey, stopped) : home_dc(survey), up});
   OutageJudge judge(survey);
@@ -234,6 +244,14 @@ std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber 
     const Outage outage = judge.judge(sight);
     Outage& best = by_dc.try_emplace(sight.dc, outage).first->second;
     if (outage.count() < best.count()) best = outage;
+  }
+  // The clients of a dark centre cannot turn elsewhere for a keyspace that has replicas only there.
+  const std::set<std::string> served = judge.served();
+  for (const MemberSurvey& member : survey.members) {
+    const std::string dc = dc_of(survey, member.member);
+    if (by_dc.contains(dc)) continue;
+    if (Outage outage = judge.judge({dc, {}}, served); outage.count() > 0)
+      by_dc[dc] = std::move(outage);
   }
   return by_dc;
 }

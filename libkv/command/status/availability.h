@@ -20,9 +20,10 @@ struct Outage {
   friend bool operator==(const Outage&, const Outage&) = default;
 };
 
-/// Returns an entry for each data centre in which a coordinator runs; the clients of the others
-/// must turn elsewhere. A centre is judged by its best coordinator, among those that the settings
-/// name if there are any. If `stopped` is not 0, the result is for the cluster without that member.
+/// Returns an entry for each data centre in which a coordinator runs. The clients of the others
+/// must turn elsewhere, so those have an entry only for the keyspaces that no other centre serves.
+/// A centre is judged by its best coordinator, among those that the settings name if there are any.
+/// If `stopped` is not 0, the result is for the cluster without that member.
 std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber stopped = 0);
 
 /// Returns the partitions in which the member may have the only copy of an acknowledged put.

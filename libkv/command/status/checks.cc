@@ -60,6 +60,7 @@ constexpr auto kStatusChecks = std::to_array<Check>({
     {"labels-differ", check_changed_labels, "Members differ"},
     {"setting-differs", check_differing_settings, "Members differ"},
     // These have no single command as their cure.
+    {"no-majority", check_absent_voters, "The voters have lost their majority"},
     {"address-wrong", check_wrong_addresses, "A process that must not run"},
     {"writes-refused", check_refused_writes, "A disk is full"},
     {"damage", check_damage, "Data is corrupt"},
@@ -105,9 +106,10 @@ bool Inspection::has_found(void (*check)(Inspection&)) const {
                              [check](const Finding& each) { return each.check->run == check; });
 }
 
-bool Inspection::has_named(MemberNumber member) const {
-  return std::ranges::any_of(
-      found_, [member](const Finding& each) { return contains(each.members, member); });
+bool Inspection::has_named(MemberNumber member, void (*check)(Inspection&)) const {
+  return std::ranges::any_of(found_, [member, check](const Finding& each) {
+    return contains(each.members, member) && (check == nullptr || each.check->run == check);
+  });
 }
 
 const char* to_string(Severity severity) {

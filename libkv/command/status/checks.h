@@ -25,8 +25,8 @@ class Inspection {
   std::string own_recipe() const;
 
   bool has_found(void (*check)(Inspection&)) const;
-  /// Returns true if an earlier finding concerns the member.
-  bool has_named(MemberNumber member) const;
+  /// Returns true if an earlier finding concerns the member: any, or one of `check`.
+  bool has_named(MemberNumber member, void (*check)(Inspection&) = nullptr) const;
 
  private:
   std::vector<const MemberSurvey*> living_;
@@ -40,6 +40,7 @@ void check_sole_copies(Inspection& in);
 void check_uncounted_members(Inspection& in);
 void check_lost_majority(Inspection& in);
 void check_lost_voters(Inspection& in);
+void check_absent_voters(Inspection& in);
 void check_unconfirmed_starts(Inspection& in);
 void check_lost_data(Inspection& in);
 void check_shortages(Inspection& in);

@@ -63,21 +63,6 @@ Finding with_held_up_work(const ClusterSurvey& survey, Finding finding) {
       finding.evidence.append(std::exchange(finding.is_trouble, true) ? ", and " : ", so ")
           .append(effect);
   };
-  std::vector<MemberNumber> absent = voters_of(survey);
-  const size_t present = std::erase_if(absent, [&survey](MemberNumber voter) {
-    return !is_declared_dead(survey, voter) &&
-           !contains(stopped_daemons(survey, surveyed(survey, voter)),
-                     std::string_view("kv-gossip"));
-  });
-  const auto first = std::ranges::find_if(
-      absent, [&survey](MemberNumber voter) { return !is_declared_dead(survey, voter); });
-  if (absent.size() >= present && first != absent.end() && contains(finding.members, *first)) {
-    add_if(true, "the voters have no majority without member " + listed(absent) +
-                     " to change members and keyspaces");
-    finding.cure =
-        "start them, or, if they are lost, use kv-recover, and expect to lose the writes that only "
-        "they had stored";
-  }
   add_if(!refilling.empty(),
          members_text({refilling.begin(), refilling.end()}) + " cannot finish refilling");
   add_if(moves, "moves wait for it");
@@ -97,7 +82,10 @@ std::string advice_for_absence(const ClusterSurvey& survey, const std::vector<Me
   };
   const std::vector<MemberNumber> voters = voters_of(survey);
   const auto votes = [&voters](MemberNumber member) { return contains(voters, member); };
-  const auto absent = static_cast<size_t>(std::ranges::count_if(away, votes));
+  const auto absent =
+      static_cast<size_t>(std::ranges::count_if(voters, [&survey](MemberNumber voter) {
+        return !is_declared_dead(survey, voter) && is_away(survey, surveyed(survey, voter));
+      }));
   std::string advice = bring_back(away.front());
   if (2 * (absent + barred_voters(survey).size()) < voters.size())
     return advice + remedy_for_loss(survey, away.front());
@@ -117,25 +105,6 @@ std::string length_text(int64_t microseconds) {
 
 bool has_disputed_time(const MemberSurvey& member) {
   return member.view().time_is_disputed;
-}
-
-/// Adds a finding unless all members have one value. It concerns those that differ from the most
-/// common value.
-void add_difference(Inspection& in, const std::string& name,
-                    const std::map<std::string, std::set<MemberNumber>>& by_value,
-                    Finding finding) {
-  if (by_value.size() < 2) return;
-  const auto common =
-      std::ranges::max_element(by_value, {}, [](const auto& each) { return each.second.size(); });
-  finding.evidence = name + " differs";
-  const char* separator = ": it is ";
-  for (const auto& [value, members] : by_value) {
-    finding.evidence.append(std::exchange(separator, ", and ")).append(value).append(" on ");
-    finding.evidence += members_text({members.begin(), members.end()});
-    if (value != common->first)
-      finding.members.insert(finding.members.end(), members.begin(), members.end());
-  }
-  in.add(std::move(finding));
 }
 
 }  // namespace
@@ -165,13 +134,15 @@ void check_stopped_members(Inspection& in) {
                   advice_for_absence(in.survey, away)}));
 }
 
-/// No other check has a finding on these members.
+/// Reports the work that waits for members that have no finding as stopped ones.
 void check_held_up_work(Inspection& in) {
-  for (const MemberSurvey& member : in.survey.members) {
-    if (in.has_named(member.member) || !holds_up_purges(in.survey, member.member)) continue;
-    in.add({{member.member},
-            members_text({member.member}) +
-                " does not serve yet, so deleted and expired keys are not purged"});
+  for (const MemberSurvey* member : in.living()) {
+    if (in.has_named(member->member, check_stopped_daemons) ||
+        in.has_named(member->member, check_stopped_members))
+      continue;
+    Finding finding = with_held_up_work(
+        in.survey, {{member->member}, members_text({member->member}) + " does not serve yet"});
+    if (finding.is_trouble) in.add(std::move(finding));
   }
 }
 
@@ -197,9 +168,12 @@ void check_clones(Inspection& in) {
 }
 
 void check_old_releases(Inspection& in) {
+  Release needed = kOldestServedRelease;
+  for (const MemberSurvey* member : in.living())
+    needed = std::max(needed, member->view().release_needed);
   for (const MemberSurvey* member : in.living()) {
     if (!is_too_old(in.survey, *member)) continue;
-    const std::string fault = members_text({member->member}) + " runs " + too_old_text();
+    const std::string fault = members_text({member->member}) + " runs " + too_old_text(needed);
     if (is_ignored(in.survey, member->member)) {
       in.add({{member->member},
               fault + ", so the others ignore it",
@@ -234,10 +208,23 @@ void check_differing_settings(Inspection& in) {
     for (const auto& [daemon, report] : member->report().daemons())
       for (const auto& [name, value] : report->shared_settings)
         by_name[name][value].insert(member->member);
-  for (const auto& [name, by_value] : by_name)
-    add_difference(in, name, by_value,
-                   {.cure = "give all members the same, and restart those that you change",
-                    .next = in.own_recipe()});
+  for (const auto& [name, by_value] : by_name) {
+    if (by_value.size() < 2) continue;
+    const auto common =
+        std::ranges::max_element(by_value, {}, [](const auto& each) { return each.second.size(); });
+    Finding finding{{},
+                    name + " differs",
+                    "give all members the same, and restart those that you change",
+                    in.own_recipe()};
+    const char* separator = ": it is ";
+    for (const auto& [value, members] : by_value) {
+      finding.evidence.append(std::exchange(separator, ", and ")).append(value).append(" on ");
+      finding.evidence += members_text({members.begin(), members.end()});
+      if (value != common->first)
+        finding.members.insert(finding.members.end(), members.begin(), members.end());
+    }
+    in.add(std::move(finding));
+  }
 }
 
 /// kv-serve rewrites its settings at each start, and its default host follows the address.

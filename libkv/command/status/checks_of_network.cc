@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/status/checks.h"
@@ -177,13 +178,15 @@ void check_broken_links(Inspection& in) {
 void check_silent_nodes(Inspection& in) {
   const auto unreached = [&in](const MemberSurvey& member) {
     std::vector<MemberNumber> others = member.coordinator().silent;
-    // By an old view, a member that is off still runs.
+    // By an old view, a member that is off still runs. A link that gossip misses is reported as
+    // broken.
     std::erase_if(others, [&](MemberNumber other) {
-      return has_old_view(member) && !is_heard(in.survey, other, "kv-node");
+      return (has_old_view(member) && !is_heard(in.survey, other, "kv-node")) ||
+             contains(member.gossip().unreachable, other);
     });
     return others;
   };
-  if (network_groups(in.survey).size() > 1 || in.has_found(check_broken_links)) return;
+  if (network_groups(in.survey).size() > 1) return;
   add_links(in, " gets no answer from ", unreached,
             {.evidence = ", where kv-node runs", .cure = "check the network between them"});
 }

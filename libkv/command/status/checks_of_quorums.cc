@@ -17,17 +17,28 @@ namespace kv {
 namespace {
 
 std::string joined_names(const std::set<std::string>& names) {
+  constexpr size_t kShownMax = 8;
   std::string text;
-  for (const std::string& name : names) text.append(text.empty() ? "" : ", ").append(name);
+  size_t shown = 0;
+  for (const std::string& name : names) {
+    if (shown++ == kShownMax)
+      return text + " and " + std::to_string(names.size() - kShownMax) + " more";
+    text.append(text.empty() ? "" : ", ").append(name);
+  }
   return text;
+}
+
+/// Returns nothing if all keyspaces are affected.
+std::string keyspaces_text(const ClusterSurvey& survey, const Outage& outage) {
+  const bool is_all = outage.keyspaces.size() == elements_at(survey.ring, {"keyspaces"}).size();
+  return is_all ? "" : ", in keyspace " + joined_names(outage.keyspaces);
 }
 
 std::string outage_text(const ClusterSurvey& survey, const Outage& outage) {
   std::string text = "reads fail in " + std::to_string(outage.reads.size()) + " and writes in " +
                      std::to_string(outage.writes.size()) + " of " +
                      shown_at(survey.ring, {"partitions"}) + " partitions";
-  if (outage.keyspaces.size() < elements_at(survey.ring, {"keyspaces"}).size())
-    text += ", in keyspace " + joined_names(outage.keyspaces);
+  text += keyspaces_text(survey, outage);
   if (outage.some_cp_reads) text += ", and so do reads of the cp keys that a full disk has missed";
   return text;
 }
@@ -71,8 +82,9 @@ void check_outages(Inspection& in) {
       finding.evidence = where + outage_text(in.survey, outage);
     } else {
       finding.evidence = where + "without " + members_text({in.stopped}) +
-                         " reads or writes fail in " + counted_partitions(finding.partitions);
-      if (names_dc) finding.cure = "move those clients elsewhere, and use --allow-outage " + dc;
+                         " reads or writes fail in " + counted_partitions(finding.partitions) +
+                         keyspaces_text(in.survey, outage);
+      if (names_dc) finding.cure = "--allow-outage " + dc + " accepts that";
     }
     in.add(std::move(finding));
   }
@@ -100,6 +112,14 @@ void check_uncounted_members(Inspection& in) {
            "start its kv-coordinator to find out",
            "",
            Severity::notice});
+  for (const MemberSurvey* member : in.living())
+    if (member->member != in.stopped &&
+        contains(stopped_daemons(in.survey, *member), std::string_view("kv-node")))
+      in.add({{member->member},
+              members_text({member->member}) + "'s kv-node is down",
+              "start it first",
+              "",
+              Severity::notice});
   for (const MemberNumber lossy : lossy_without(in.survey, in.stopped))
     in.add({{lossy},
             members_text({lossy}) + " does not count, because it loses packets",
@@ -144,6 +164,21 @@ void check_lost_voters(Inspection& in) {
           in.own_recipe()});
 }
 
+void check_absent_voters(Inspection& in) {
+  std::vector<MemberNumber> absent = voters_of(in.survey);
+  const size_t present = std::erase_if(absent, [&in](MemberNumber voter) {
+    return !is_declared_dead(in.survey, voter) &&
+           !contains(stopped_daemons(in.survey, surveyed(in.survey, voter)),
+                     std::string_view("kv-gossip"));
+  });
+  if (absent.empty() || absent.size() < present || in.has_found(check_lost_voters)) return;
+  in.add({absent,
+          "the voters have no majority without member " + listed(absent) +
+              ", so members and keyspaces cannot change",
+          "start them, or, if they are lost, use kv-recover, and expect to lose the writes that "
+          "only they had stored"});
+}
+
 void check_unconfirmed_starts(Inspection& in) {
   std::vector<MemberNumber> members;
   for (const MemberSurvey* member : in.living())
@@ -175,38 +210,29 @@ void check_lost_data(Inspection& in) {
          cannot_drop_lost_blocks(in.survey, losses) ? in.own_recipe() : "kv-member accept-loss"});
 }
 
-/// All keyspaces that lack hosts in one data centre, or in the whole cluster, share a finding.
+/// The keyspaces that lack the same hosts share a finding.
 void check_shortages(Inspection& in) {
-  struct Lack {
-    size_t hosts = 0;
-    std::string first_keyspace = {};
-    std::set<std::string> keyspaces = {};
-  };
   std::vector<MemberInfo> members = members_of_report(in.survey.ring);
   std::erase_if(members, [](const MemberInfo& each) { return each.state != MemberState::active; });
-  std::map<std::string, Lack> by_dc;
-  for (const Report& keyspace : elements_at(in.survey.ring, {"keyspaces"})) {
-    const std::string name = text_at(keyspace, {"name"});
-    for (const Shortage& shortage : shortages(placement_of_report(keyspace), members)) {
-      Lack& lack = by_dc.try_emplace(shortage.dc, Lack{0, name}).first->second;
-      lack.hosts = std::max<size_t>(lack.hosts, shortage.hosts);
-      lack.keyspaces.insert(name);
-    }
-  }
-  const std::string spare = by_dc.empty() ? "" : remedy_by_spare_member(in.survey);
-  for (const auto& [dc, lack] : by_dc) {
-    const bool is_one = lack.keyspaces.size() == 1;
+  std::map<std::pair<std::string, size_t>, std::set<std::string>> by_lack;
+  for (const Report& keyspace : elements_at(in.survey.ring, {"keyspaces"}))
+    for (const Shortage& shortage : shortages(placement_of_report(keyspace), members))
+      by_lack[{shortage.dc, shortage.hosts}].insert(text_at(keyspace, {"name"}));
+  const std::string spare = by_lack.empty() ? "" : remedy_by_spare_member(in.survey);
+  for (const auto& [lack, keyspaces] : by_lack) {
+    const auto& [dc, hosts] = lack;
+    const bool is_one = keyspaces.size() == 1;
     Finding finding{.cure = "kv-member add", .next = spare, .dc = dc};
-    finding.evidence = (is_one ? "keyspace " : "keyspaces ") + joined_names(lack.keyspaces) +
-                       (is_one ? " needs " : " need ") + std::to_string(lack.hosts) +
-                       (lack.hosts == 1 ? " more host" : " more hosts") +
+    finding.evidence = (is_one ? "keyspace " : "keyspaces ") + joined_names(keyspaces) +
+                       (is_one ? " needs " : " need ") + std::to_string(hosts) +
+                       (hosts == 1 ? " more host" : " more hosts") +
                        (dc.empty() ? "" : " in " + dc) + ", so " + (is_one ? "its" : "their") +
                        " missing copies cannot be made";
     if (!spare.empty()) {
       finding.cure = spare + ", or kv-member add";
     } else {
       finding.next = dc.empty() ? remedy_by_new_member() : recipe("A data centre is lost");
-      const std::string fewer = remedy_by_fewer_replicas(in.survey, lack.first_keyspace);
+      const std::string fewer = remedy_by_fewer_replicas(in.survey, *keyspaces.begin());
       if (!fewer.empty()) finding.cure += ", or give them up with " + fewer;
       if (!fewer.empty()) finding.next += ", or, if there is no spare host, " + fewer;
     }

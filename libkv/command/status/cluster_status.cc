@@ -227,9 +227,12 @@ std::string verdict_text(const Report& status) {
 }
 
 Health health_of(const Report& status, const std::optional<std::string>& dc) {
+  const bool is_judged =
+      std::ranges::any_of(elements_at(status, {"verdict", "data_centres"}),
+                          [&dc](const Report& each) { return text_at(each, {"dc"}) == dc; });
   ExitCode code = ExitCode::done;
   for (const Report& finding : elements_at(status, {"findings"})) {
-    if (has_severity(finding, Severity::failing) && (!dc || dc == text_at(finding, {"dc"})))
+    if (has_severity(finding, Severity::failing) && (!is_judged || dc == text_at(finding, {"dc"})))
       code = ExitCode::unavailable;
     if (code == ExitCode::done && !has_severity(finding, Severity::notice)) code = ExitCode::no;
   }

@@ -38,7 +38,7 @@ struct Health {
   ExitCode code = ExitCode::done;
   std::string line;
 };
-/// With `dc`, only an outage of that data centre is failing.
+/// With `dc`, only an outage of that data centre is failing, if it has a coordinator.
 Health health_of(const Report& status, const std::optional<std::string>& dc = std::nullopt);
 /// As a table, and a line for each disagreement and each finding.
 std::string status_text(const Report& status);

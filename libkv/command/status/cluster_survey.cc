@@ -127,7 +127,8 @@ ClusterSurvey survey_ring(Client& client, Clock& clock, Report ring, const Clust
   }
   for (const Endpoint& endpoint : client.endpoints())
     for (const MemberSurvey& member : found.members)
-      if (found.home == 0 && member.cluster && member.endpoint == endpoint)
+      if (found.home == 0 && member.cluster && !is_declared_dead(found, member.member) &&
+          member.endpoint == endpoint)
         found.home = member.member;
   return found;
 }

@@ -269,6 +269,7 @@ void decode_fields(const Report& report, ViewReport* fields, FieldLog* log) {
   const FieldReader in(&report, log);
   in["cluster"].read(&fields->cluster);
   in["capabilities"].read(&fields->capabilities);
+  in["release_needed"].read(&fields->release_needed);
   in["wall_time"].read(&fields->wall_time);
   in["cluster_time"].read(&fields->cluster_time);
   in["time_is_disputed"].read(&fields->time_is_disputed);

@@ -173,6 +173,7 @@ struct ViewReport {
   std::string cluster;
   ReportedNumber capabilities, wall_time, cluster_time;
   bool time_is_disputed = false;
+  Release release_needed = kOldestServedRelease;
   std::vector<SeenMember> members;
 };
 

@@ -60,6 +60,10 @@ std::string rows_of_setting(const Report& answer, const std::string& name, bool 
 Result<ExitCode> print_member_settings(const ClientFlags& flags, uint64_t member,
                                        const std::vector<std::string>& names, bool as_json,
                                        const Messages& messages) {
+  for (const std::string& name : names)
+    if (const auto section = find_setting(name)->section;
+        !section.empty() && !contains(kDaemonParts, section))
+      return fail(ErrorKind::invalid, name + " is no setting of a member's daemons");
   KV_ASSIGN(Session session, Session::open(flags));
   KV_ASSIGN(const Report answer, ask_for_settings(session, member));
   std::string text;

@@ -11,7 +11,7 @@
 namespace kv {
 
 /// Prints the settings in `names`, or all if it is empty. Daemons that have one value from one
-/// origin share a row.
+/// origin share a row. REQUIRES: each name is that of a setting.
 Result<ExitCode> print_member_settings(const ClientFlags& flags, uint64_t member,
                                        const std::vector<std::string>& names, bool as_json,
                                        const Messages& messages);

@@ -50,7 +50,7 @@ Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, ClusterId cluste
   KV_TRY(fields_.apply(record, cluster, &put));
   if (put.mode == PutMode::over_what_is_there) {
     replaces_.back() = true;
-    last_read_.is_sibling = false;
+    last_read_.replaces = true;
   }
   if (record.source && cluster.is_none())
     return fail(ErrorKind::unavailable, "no coordinator has answered");

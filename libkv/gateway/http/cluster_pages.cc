@@ -46,12 +46,11 @@ struct ClusterPages::Pages {
   HttpResponse status;
 };
 
-ClusterPages::ClusterPages(const GatewayProcess& process,
-                           std::optional<std::string> why_only_status,
+ClusterPages::ClusterPages(const GatewayProcess& process, bool serves_only_status,
                            std::function<void(MetricsPage*)> add_own_metrics)
     : clock_(process.session.clock()),
       timeout_(process.session.settings().timeout),
-      why_only_status_(std::move(why_only_status)),
+      serves_only_status_(serves_only_status),
       add_own_metrics_(std::move(add_own_metrics)),
       survey_client_(process.make_client()),
       explain_client_(process.make_client()) {}
@@ -76,8 +75,11 @@ std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(bool with_de
   const std::string role = found ? role_of_asker(*found) : "";
   const bool is_monitor = role == to_string(ClientRole::monitor);
   // A load balancer must not choose a gateway that is meant for data and refuses it.
-  if (found && why_only_status_ && !is_monitor)
-    pages->health = {ExitCode::unavailable, "failing: " + *why_only_status_};
+  if (found && serves_only_status_ && !is_monitor)
+    pages->health = {
+        ExitCode::unavailable,
+        "failing: this gateway serves no keys, although its client is no monitor: give it that "
+        "role, or set token_file or allow_local_users in [http] and restart it"};
   MetricsPage metrics;
   if (!found) {
     metrics.add("kv_cluster_reachable", "", false);
@@ -88,8 +90,8 @@ std::shared_ptr<const ClusterPages::Pages> ClusterPages::make_pages(bool with_de
     add_cluster_metrics(*found, &metrics);
     pages->status = {200,
                      {{"Content-Type", "application/json"}},
-                     SharedBytes(json_line(
-                         console_status(*found, pages->taken, !why_only_status_ && !is_monitor)))};
+                     SharedBytes(json_line(console_status(*found, pages->taken,
+                                                          !serves_only_status_ && !is_monitor)))};
   }
   pages->metrics = metrics.text();
   return pages;

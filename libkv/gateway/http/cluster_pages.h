@@ -18,9 +18,9 @@ namespace kv::http {
 
 class ClusterPages {
  public:
-  /// `add_own_metrics` adds those of the gateway. `process` must outlive it. `why_only_status` is
-  /// as in HttpSettings.
-  ClusterPages(const GatewayProcess& process, std::optional<std::string> why_only_status,
+  /// `add_own_metrics` adds those of the gateway. `process` must outlive it. With
+  /// `serves_only_status`, the status names no key.
+  ClusterPages(const GatewayProcess& process, bool serves_only_status,
                std::function<void(MetricsPage*)> add_own_metrics);
   /// Has the server's loop deliver the results. Call it once, before serve().
   void attach_to(HttpServer& server);
@@ -49,7 +49,7 @@ class ClusterPages {
 
   Clock& clock_;
   const Duration timeout_;
-  const std::optional<std::string> why_only_status_;
+  const bool serves_only_status_;
   const std::function<void(MetricsPage*)> add_own_metrics_;
   const std::shared_ptr<Client> survey_client_, explain_client_;  // Each is one thread's.
   std::shared_ptr<const Pages> pages_;

@@ -35,8 +35,9 @@ Result<std::optional<std::string>> why_only_status(const GatewayProcess& process
     return "this gateway was started with the role monitor, and serves no keys or values";
   if (told) return fail(is_closed.error());
   if (process.only_checks)
-    return fail(ErrorKind::invalid, "no coordinator confirms the role monitor, and with another, " +
-                                        is_closed.error().what);
+    return fail(ErrorKind::invalid,
+                "without a token, this client needs the role monitor, which cannot be checked: " +
+                    told.error().what);
   process.log.warning("serves_only_status",
                       {{"why", is_closed.error().what}, {"role_unknown", told.error().what}});
   return "this gateway serves no keys or values: " + is_closed.error().what;
@@ -78,7 +79,7 @@ class HttpDaemon {
         additions_(link_, settings_.timeout),
         streams_(link_, settings_.timeout, process.session.settings().value_bytes_max,
                  system_entropy()),
-        pages_(process, settings_.why_only_status,
+        pages_(process, settings_.why_only_status.has_value(),
                [this](MetricsPage* page) { add_metrics(page); }) {}
 
   Status start();

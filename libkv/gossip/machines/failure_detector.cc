@@ -67,7 +67,7 @@ void FailureDetector::on_heartbeats(const msg::Heartbeats& heartbeats, Instant n
     else
       table_.hear(row, heartbeats.from, now);
     // The sender's own row comes first. If it is too old, nothing else that it says counts.
-    if (is_too_old(release_of(heartbeats.from))) return;
+    if (table_.ignores(release_of(heartbeats.from))) return;
   }
 }
 

@@ -41,6 +41,7 @@ MemberRow* MemberTable::find_row(MemberNumber member) {
 }
 
 void MemberTable::on_map(const ClusterMap& map, Instant now) {
+  release_needed_ = map.release_needed();
   std::map<std::pair<std::string, std::string>, uint32_t> places;
   std::vector<MemberRow> rows;
   for (const MemberInfo& info : map.members) {
@@ -190,7 +191,7 @@ void MemberTable::judge(MemberRow& row, Instant now) {
 }
 
 Liveness MemberTable::verdict(MemberRow& row, Instant now) {
-  if (is_too_old(row.release())) return Liveness::down;
+  if (ignores(row.release())) return Liveness::down;
   if (row.suspicions.empty()) return row.risen ? Liveness::alive : Liveness::suspect;
   // Whoever is down stays so until it is heard, whatever becomes of its suspecters.
   if (row.liveness == Liveness::down) return Liveness::down;

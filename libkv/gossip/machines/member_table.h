@@ -66,6 +66,10 @@ class MemberTable {
   };
   explicit MemberTable(const Settings& settings) : settings_(settings) {}
 
+  Release release_needed() const { return release_needed_; }
+  /// Returns true if a member with this release counts as down, and is not listened to.
+  bool ignores(Release release) const { return is_too_old(release, release_needed_); }
+
   /// The members are those of `map`; new ones are suspect until heard, and may be accused when
   /// their first patience is over.
   void on_map(const ClusterMap& map, Instant now);
@@ -100,6 +104,7 @@ class MemberTable {
 
   const Settings settings_;
   std::vector<MemberRow> rows_;
+  Release release_needed_ = kOldestServedRelease;
   uint32_t own_place_ = 0;
   size_t members_left_ = 1;  ///< Not down, this one included.
   size_t places_left_ = 1;   ///< Of those that are alive, this one included.

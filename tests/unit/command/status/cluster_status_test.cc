@@ -362,6 +362,25 @@ TEST(Findings, KeyspacesThatLackTheSameHostsAreOneFinding) {
   EXPECT_TRUE(troubles(survey)[0].starts_with("keyspaces a, b need 1 more host"));
 }
 
+TEST(Findings, AKeyspaceThatOnlyADarkCentreHasIsAnOutage) {
+  ClusterSurvey survey = sample_survey();
+  Report members = Report::array();
+  for (Report row : survey.ring.find("members")->elements())
+    members.append(row.set("dc", number_at(row, {"member"}) == 3 ? "dc2" : "dc1"));
+  const Report row =
+      Report::object().set("slots", Report::array().append(Report::object().set("owner", 3)));
+  survey.ring.set("members", std::move(members));
+  survey.ring["placements"].append(
+      Report::object().set("placement", 2).set("rows", Report::array().append(row)));
+  Report keyspace = Report::object().set("name", "far").set("placement", 2);
+  survey.ring["keyspaces"].append(
+      keyspace.set("r_quorum", "local-quorum").set("w_quorum", "local-quorum"));
+  EXPECT_EQ(lost_without(survey, 3), std::vector<uint64_t>{0});
+  silence(survey, 3);
+  EXPECT_EQ(health_of(status_of(survey)).code, ExitCode::unavailable);
+  EXPECT_EQ(health_of(status_of(survey), "dc1").code, ExitCode::no);
+}
+
 TEST(Findings, ThePartitionsOfSeveralPlacementsCountOnce) {
   ClusterSurvey survey = sample_survey();
   Report second = survey.ring.find("placements")->elements()[0];
@@ -500,9 +519,8 @@ TEST(ClusterStatus, VotersWithoutAMajorityAreNamed) {
   EXPECT_EQ(troubles(survey), Texts());
   edit(survey.members[1].status)->set("gossip", Report::object().set("error", "unavailable"));
   EXPECT_EQ(troubles(survey),
-            Texts{"there is no answer from member 2's kv-gossip, so the voters have no majority "
-                  "without member 2 and 3 to change members and keyspaces: start them, or, if they "
-                  "are lost, use kv-recover, and expect to "
+            Texts{"the voters have no majority without member 2 and 3, so members and keyspaces "
+                  "cannot change: start them, or, if they are lost, use kv-recover, and expect to "
                   "lose the writes that only they had stored"});
 }
 
