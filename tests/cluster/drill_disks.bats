@@ -247,7 +247,7 @@ start_with_shared_tables() {
   kv-keyspace create big
   put_big big 50
   in_background kv-member add "4=$(endpoint 4 gossip)" --yes --wait >plan 2>progress
-  await 100 grep 'the disk of member 4 is full.*kv-member remove 4' progress
+  await 100 grep "member 4's kv-node takes .*kv-member remove 4" progress
   assert_equal "$(grep 'is full' progress | grep -c 'are left')" 0
   await_reason 1 "member 4's kv-node takes .*: free space there" kv-wait --settled --timeout 3s
   by_hand() { kv-wait --settled --timeout 1s || true; }

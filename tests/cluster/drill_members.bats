@@ -43,7 +43,7 @@ move_address() {
   lose_machines 4 5
   await 30 kv-member dead 4 --yes
   await 30 kv-member dead 5 --yes
-  assert_named 1 'keyspaces cp, default, strict need 2 more hosts'
+  assert_named 1 'keyspaces cp, strict need 2 more hosts'
   await_reason 1 'need 2 more hosts' kv-wait --settled --timeout 1s
   follow_advice 'kv-cluster add'
   status_is '[.members[] | .member] == [1, 2, 3, 6, 7]'
@@ -236,7 +236,7 @@ move_address() {
       kv-del --keyspace "$keyspace" "$key"
     done
   done
-  assert_named 1 'if there is no spare host, kv-keyspace alter default --n 3$'
+  assert_named 1 'if there is no spare host, kv-keyspace alter cp --n 3$'
   condition='there is no spare host' follow_advice 'kv-keyspace alter'
   status_is '[.members[] | .member] == [1, 2, 3]'
   assert_nothing_is_lost

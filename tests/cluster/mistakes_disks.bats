@@ -418,7 +418,7 @@ lose_one_of_two_holders() {
   await 30 reports 3 '.node.start_judged'
   await 30 status_is 'all(.members[]; .daemons["kv-node"] and .seen.alive == 2)'
   assert_exit 1 kv-can-stop "$holder"
-  grep "without member $holder reads or writes fail in 4 partitions" err
+  grep "member $holder may have the only copy of a put in 4 partitions" err
 
   for member in 1 2 3; do kv-cluster start "$member"; done
   kv-wait --settled

@@ -60,8 +60,7 @@ sees_down() {
 }
 
 cannot_stop_1() { ! kv-can-stop 1 2>/dev/null; }
-names_the_cut() { kv-status 2>/dev/null | grep -q "gets no answer from member"; }
-names_the_link() { kv-status 2>/dev/null | grep -q "member 2 cannot reach member 3 directly"; }
+names_the_link() { kv-status 2>/dev/null | grep -q "member 2 cannot reach member 3"; }
 
 # bats test_tags=faults
 @test "two members that do not reach each other need the third, and an operator hears of it" {
@@ -69,8 +68,8 @@ names_the_link() { kv-status 2>/dev/null | grep -q "member 2 cannot reach member
   start_cluster 3 --netns --partitions 16
   kv-cluster cut 2 3
   await 60 cannot_stop_1
-  await 60 names_the_cut
   await 60 names_the_link
+  await 60 status_is '[.findings[] | select(.trouble).code] == ["link-broken"]'
   kv-put k v
   kv-cluster heal
   await 60 kv-can-stop 1

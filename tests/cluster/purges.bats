@@ -20,7 +20,7 @@ all_dead_are_counted() {
 idle_wait_names_member_3() {
   local code=0
   kv-wait --idle --timeout 3s 2>err || code=$?
-  [[ $code == 1 ]] && grep -q 'still missing: a purge waits for member 3' err
+  [[ $code == 1 ]] && grep -q "still missing: .* member 3's kv-node, so deleted and expired keys are not purged" err
 }
 
 @test "the dead leave every disk once the member that was down is back, and stay dead" {

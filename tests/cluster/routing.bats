@@ -269,12 +269,12 @@ http_status() {
     KV_ENDPOINT="$(endpoint_of 1 coordinator)" kv-http --ready-fd 4 4>ready
   await 20 test -s ready
   assert_equal "$(http_status /v1/locks/key -X PUT --data-binary first)" 204
-  counts puts >before
+  counts refused >before
   kv-cluster pause 1 kv-coordinator
   assert_equal "$(http_status /v1/locks/key -X PUT --data-binary old)" 504
   kv-put --endpoint "$(endpoint_of 2 coordinator)" --keyspace locks key new
   kv-cluster resume 1 kv-coordinator
-  await 20 has_served puts 2
+  await 20 has_served refused 1
   assert_equal "$(http_status /v1/locks/key) $(<body)" '200 new'
   kill -KILL "${helpers[-1]}"
 }

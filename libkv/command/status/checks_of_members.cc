@@ -251,10 +251,11 @@ void check_changed_labels(Inspection& in) {
                        (uses_kv_serve() ? "'s options" : "'s kv.toml") + ", then " +
                        daemon_command("restart", in.survey, member->member);
     if (const std::string& labels = member->report().changed_labels; !labels.empty()) {
-      const std::string relabel =
-          "kv-member label " + std::to_string(member->member) + " " + labels;
-      next = uses_kv_serve() ? relabel + ", or, if it has not moved, " + next
-                             : next + ", or, if it has moved, " + relabel;
+      std::string relabel = "kv-member label " + std::to_string(member->member);
+      relabel.append(" ").append(labels);
+      if (uses_kv_serve()) std::swap(next, relabel);
+      next.append(uses_kv_serve() ? ", or, if it has not moved, " : ", or, if it has moved, ");
+      next += relabel;
     }
     in.add({{member->member}, name + differences + ", which counts", "", next});
   }
