@@ -13,14 +13,14 @@ kv-can-stop - check whether reads and writes succeed without a member
 *kv-can-stop* checks whether the cluster can do without _MEMBER_. *kv-rolling-restart*(8) uses it. The answer is no in these cases:
 
 - Reads or writes would fail in some partitions, with each keyspace's R and W and the members that run and reach each other.
-  This is judged for each data centre in which another coordinator answers, as in *kv-status*(1). The data centre and the
-  partitions are named on stderr. A network path that was cut less than 20 seconds ago may still count as working.
+  This is judged for each data centre in which another coordinator answers, as in *kv-status*(1). A centre without one is
+  judged for the keyspaces that no other centre serves. The data centre and the partitions are named on stderr. A network path that was cut less than 20 seconds ago may still count as working.
 - _MEMBER_ may hold the only copy of an acknowledged put, because another replica is refilling or its start is unconfirmed.
   A running kv-node that cannot be asked is assumed to hold such a copy. *kv-wait --settled* waits until that is over.
 - The voters would lose their majority, so the cluster map could not change, and a restarted member would serve no strict or cp
   request. A cluster with fewer than three voters can never spare one, so there *kv-can-stop* only warns.
 
-Dead members do not count. A member whose kv-coordinator does not answer counts as stopped, and is named on stderr.
+Dead members do not count. A member whose kv-coordinator does not answer counts as stopped, and a refusal names it.
 For reads and writes, so does one that would still lose packets.
 
 The recipe "A member cannot be stopped" in _/usr/share/doc/kv/troubleshooting.md_ says what to do after a refusal.

@@ -20,7 +20,7 @@ members whose start is unconfirmed. Requests that a disputed time prevents (*kv-
 Each data centre in which a coordinator answers is judged by itself, for the clients that use its coordinators. With
 _local-quorum_, for example, requests can fail in one data centre and succeed in another, and the verdict then names both. If a
 data centre's coordinators reach different members, the best of those in your settings counts. If your settings name none of
-them, the best of all counts.
+them, the best of all counts. A data centre without a coordinator is judged only for the keyspaces that no other one serves.
 
 If there is something to do, the advice follows _next:_. It is a command, or the name of a recipe in
 _/usr/share/doc/kv/troubleshooting.md_. Follow it, and repeat *kv-status* until no advice is left. Where the step depends on

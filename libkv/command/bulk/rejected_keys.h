@@ -15,16 +15,18 @@ namespace kv {
 /// RejectedKeys needs only these facts about a record. `place` is its position in the stream.
 struct RecordOutline {
   RecordOutline(const KeyValue& record, uint64_t at)
-      : key(hash128(record.key)),
-        place(at),
-        has_context(record.context.has_value()),
-        is_sibling(parse_source(record.source.value_or("")).value_or(LineSource()).siblings != 1) {}
+      : key(hash128(record.key)), place(at), has_context(record.context.has_value()) {
+    const std::optional<LineSource> source = parse_source(record.source.value_or(""));
+    if (!source) return;
+    group = hash64(record.context.value_or(""), hash64(source->name));
+    replaces = source->siblings == 1;
+  }
 
   Hash128 key;
   uint64_t place;
+  uint64_t group = 0;  ///< It is equal for the siblings that one read has printed.
   bool has_context;
-  bool is_sibling;              ///< Its line is one of several for its key.
-  bool replaces = !is_sibling;  ///< Its retry would replace the key's values, and not add to them.
+  bool replaces = true;  ///< Its retry would replace the key's values, and not add to them.
 };
 
 /// The reason for rejecting a sibling if RejectedKeys::contains() its key.
@@ -42,7 +44,8 @@ class RejectedKeys {
     return std::any_of(first, end, [](const auto& each) { return each.second.replaces; });
   }
   void add(const RecordOutline& record, Tag tag) {
-    rejects_.emplace(record.key, Reject{record.place, record.has_context, record.replaces, tag});
+    rejects_.emplace(record.key,
+                     Reject{record.place, record.group, record.has_context, record.replaces, tag});
   }
 
   /// Returns the rejects that must be dropped, now that `stored` has been put in this mode.
@@ -53,7 +56,7 @@ class RejectedKeys {
       const auto each = next++;
       // Two puts with contexts are meant to become siblings.
       const bool is_concurrent = mode == PutMode::over_context && each->second.has_context;
-      const bool is_its_sibling = stored.is_sibling && !each->second.replaces;
+      const bool is_its_sibling = !each->second.replaces && each->second.group == stored.group;
       if (each->second.place < stored.place && !is_concurrent && !is_its_sibling)
         tags.push_back(rejects_.extract(each).mapped().tag);
     }
@@ -62,7 +65,7 @@ class RejectedKeys {
 
  private:
   struct Reject {
-    uint64_t place;
+    uint64_t place, group;
     bool has_context, replaces;
     Tag tag;
   };

@@ -245,9 +245,12 @@ class BulkPut {
     if (done.answer == Answer::ok) {
       ++figures_.stored;
       if (rejects_)
-        note_rejects(rejects_->on_stored(
-            sent.place, {.key = sent.key.view(), .value = sent.value.view(), .source = sent.source},
-            sent.mode));
+        note_rejects(rejects_->on_stored(sent.place,
+                                         {.key = sent.key.view(),
+                                          .value = sent.value.view(),
+                                          .context = sent.context,
+                                          .source = sent.source},
+                                         sent.mode));
     } else {
       const Error error = error_of_change(done.answer, done.detail);
       const ExitCode code = exit_code_of(error.kind);

@@ -141,7 +141,10 @@ void check_held_up_work(Inspection& in) {
         in.has_named(member->member, check_stopped_members))
       continue;
     Finding finding = with_held_up_work(
-        in.survey, {{member->member}, members_text({member->member}) + " does not serve yet"});
+        in.survey,
+        {{member->member},
+         members_text({member->member}) +
+             (in.has_named(member->member) ? " cannot be used" : " does not serve yet")});
     if (finding.is_trouble) in.add(std::move(finding));
   }
 }
