@@ -90,14 +90,17 @@ has_finding() {
   yes $'secret-key\tsecret-value' | kv-put --tsv 2>/dev/null 3>&- &
   started+=($!)
   await 60 eval 'timeout 20 kv-top --keys --count 1 | grep secret-key'
-  local command
+  local command words
   for command in 'kv-get secret-key' kv-scan 'kv-explain secret-key' 'kv-put k v' 'kv-access list'; do
-    assert_exit 7 $command --config watcher.toml
+    read -ra words <<<"$command"
+    assert_exit 7 "${words[@]}" --config watcher.toml
   done
-  kv-status --config watcher.toml --json >seen
-  kv-top --config watcher.toml --keys --count 1 >>seen
-  kv-metrics --config watcher.toml >>seen
-  curl -fs "$url/metrics" "$url/health" >>seen
+  {
+    kv-status --config watcher.toml --json
+    kv-top --config watcher.toml --keys --count 1
+    kv-metrics --config watcher.toml
+    curl -fs "$url/metrics" "$url/health"
+  } >seen
   curl -fs "$url/console/status" | tee -a seen | jq -e '.reads_keys == false and (.members | length) == 4'
   assert_equal "$(grep -c secret- seen)" 0
 
