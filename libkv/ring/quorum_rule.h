@@ -15,7 +15,7 @@
 
 namespace kv {
 
-/// So many of a key's slots, or of those in each data centre that counts.
+/// A rule needs a number of a key's slots, or of those in each data centre that counts.
 class QuorumRule {
  public:
   using Slots = uint8_t;  ///< A bit for each.

@@ -17,7 +17,7 @@ namespace {
 
 using MemberSet = std::set<MemberNumber>;
 
-/// What one coordinator has to work with.
+/// A coordinator's requests depend on its data centre, the members that it reaches, and its time.
 struct Sight {
   std::string dc;
   MemberSet up;

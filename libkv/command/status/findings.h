@@ -1,6 +1,6 @@
-// What is wrong with a cluster. One table of checks (checks.cc) turns a survey into findings, and
-// kv-status, kv-wait, kv-can-stop, /health and the console present those. One cause is one finding.
-// Pure, except for KV_CLUSTER_DIR and KV_CONFIG in the advice.
+// A finding is a fault of a cluster. One table of checks (checks.cc) turns a survey into findings,
+// and kv-status, kv-wait, kv-can-stop, /health and the console present those. One cause is one
+// finding. Pure, except for KV_CLUSTER_DIR and KV_CONFIG in the advice.
 #pragma once
 
 #include <set>
@@ -15,7 +15,7 @@ namespace kv {
 enum class Severity : uint8_t { notice, degraded, failing };
 const char* to_string(Severity severity);
 
-/// What a finding means for a command that waits for the cluster.
+/// A finding may affect the commands that wait for the cluster.
 enum class Waiting : uint8_t {
   unaffected,
   blocked,    ///< No waiting ends it, so it is reported beside whatever is missing.
