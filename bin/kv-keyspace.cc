@@ -4,8 +4,8 @@
 
 #include "libkv/cli/action_help.h"
 #include "libkv/cli/units.h"
+#include "libkv/command/admin/alter_command.h"
 #include "libkv/command/admin/keyspaces.h"
-#include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
@@ -23,6 +23,7 @@ struct Words {
   std::optional<kv::Duration> ttl;
   bool sloppy = false, no_transactions = false, yes = false, if_absent = false;
   bool read_only = false, read_write = false, protect = false, unprotect = false;
+  bool dry_run = false, wait = false, json = false;
 };
 
 kv::Status usage(const std::string& what) {
@@ -70,21 +71,25 @@ kv::Status check(const Words& words) {
   if (wanted.needs_transactions && action != "create" && action != "alter")
     return usage("--transactions works only with create and alter");
   if (words.no_transactions) return usage(kv::kTransactionsStay);
-  if (words.yes && !removes) return usage("--yes works only with empty and drop");
+  if (words.yes && !removes && action != "alter")
+    return usage("--yes works only with alter, empty and drop");
+  if ((words.dry_run || words.wait) && action != "alter")
+    return usage("--dry-run and --wait work only with alter");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + " is not a kind: use ap or cp");
   return {};
 }
 
-kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
-                             const kv::Messages& messages) {
+kv::Result<kv::ExitCode> alter(kv::Session& session, const Words& words,
+                               const kv::Messages& messages) {
   kv::KeyspaceChange change;
   change.n = words.keyspace.n;
   change.r = words.keyspace.r;
   change.w = words.keyspace.w;
   change.ttl = words.ttl;
   if (words.bytes_max) change.bytes_max = words.keyspace.bytes_max;
-  if (words.placement) {
+  change.removes_counts = words.placement == "none";
+  if (words.placement && !change.removes_counts) {
     KV_ASSIGN(change.counts, kv::parse_copies_by_dc(*words.placement));
   }
   if (words.keyspace.strict || words.sloppy) change.strict = words.keyspace.strict;
@@ -96,30 +101,8 @@ kv::Result<kv::Report> alter(kv::Session& session, const Words& words,
                     "alter needs something to change: use --n, --placement, --r, --w, --strict, "
                     "--sloppy, --ttl, --bytes-max, --read-only, "
                     "--read-write, --protect or --unprotect");
-  KV_ASSIGN(const kv::HeldMap before, kv::held_map(session));
-  KV_ASSIGN(kv::Report changed, kv::change_keyspace(session, *words.name, change, messages));
-  const kv::Keyspace* own = before.map.keyspace(*words.name);
-  if (own == nullptr) return changed;
-  const uint64_t n = before.map.placement(own->placement)->final_n();
-  const uint64_t wanted = change.copies(n);
-  if (wanted == n && change.counts.empty()) {
-    const uint64_t r = kv::number_at(changed, {"r"});
-    const bool is_fresh = r + kv::number_at(changed, {"w"}) > n;
-    if (is_fresh && (r + own->final_w() <= n || (change.strict == true && !own->strict)))
-      messages.say(
-          "gets may miss puts from before this change until the replicas are equal: kv-wait "
-          "--settled waits for that");
-    return changed;
-  }
-  for (const kv::Keyspace& other : before.map.keyspaces)
-    if (&other != own && other.placement == own->placement)
-      messages.say("keyspace " + other.name +
-                   " shares its partitions, and has N=" + std::to_string(wanted) + ", too");
-  if (wanted <= n) return changed;
-  messages.say("N rises to " + std::to_string(wanted) +
-               " in the background while all members run: kv-ring shows the progress, and kv-wait "
-               "--settled waits for it");
-  return changed;
+  return kv::alter_keyspace(
+      session, {*words.name, change, words.yes, words.dry_run, words.wait, words.json}, messages);
 }
 
 /// Drops a keyspace, or empties it.
@@ -171,7 +154,6 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
     return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout,
                                messages);
   }
-  if (words.action == "alter") return alter(session, words, messages);
   KV_ASSIGN(const kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));
   if (words.action == "list") return all;
   KV_ASSIGN(kv::Report one, kv::keyspace_of(all, *words.name));
@@ -211,14 +193,17 @@ std::vector<kv::ActionHelp> keyspace_actions() {
        "NAME",
        "Change a keyspace's settings",
        "Settings that are left out stay as they are. N changes for all keyspaces that have the "
-       "same N\nand placement.",
-       with_common(
-           {"--n: raise the number of replicas, or lower it by giving up those of dead members",
-            "--sloppy: count fallbacks again", "--read-only: refuse all puts and deletes",
-            "--read-write: accept puts and deletes again",
-            "--protect: refuse to drop or empty the keyspace",
-            "--unprotect: allow dropping and emptying again"}),
+       "same N\nand placement. alter shows the plan of such a change, and asks if it lowers "
+       "anything or affects\nanother keyspace.",
+       with_common({"--n: raise or lower the number of replicas, in the background", yes,
+                    "--dry-run: print the plan, and change nothing",
+                    "--wait: return when all replicas have moved",
+                    "--sloppy: count fallbacks again", "--read-only: refuse all puts and deletes",
+                    "--read-write: accept puts and deletes again",
+                    "--protect: refuse to drop or empty the keyspace",
+                    "--unprotect: allow dropping and emptying again"}),
        {{"kv-keyspace alter default --n 3", "after growing from one member to three"},
+        {"kv-keyspace alter carts --placement dc2=3 --wait", "drop the replicas outside dc2"},
         {"kv-keyspace alter logs --bytes-max 10GiB", "keep it from filling the disks"}}},
       {"empty",
        "NAME",
@@ -250,7 +235,6 @@ std::vector<kv::ActionHelp> keyspace_actions() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  bool json = false;
   Words words;
   kv::ClientFlags flags;
   kv::Program program{
@@ -287,8 +271,10 @@ int main(int argc, char** argv) {
                   {"--read-write", "", "alter: accept puts and deletes again", &words.read_write},
                   {"--protect", "", "alter: refuse to drop or empty the keyspace", &words.protect},
                   {"--unprotect", "", "alter: allow dropping and emptying again", &words.unprotect},
-                  {"--yes", "", "empty, drop: do not ask for confirmation", &words.yes},
-                  {"--json", "", "print the keyspace, or the list, as JSON", &json}},
+                  {"--yes", "", "alter, empty, drop: do not ask for confirmation", &words.yes},
+                  {"--dry-run", "", "alter: print the plan, and change nothing", &words.dry_run},
+                  {"--wait", "", "alter: return when all replicas have moved", &words.wait},
+                  {"--json", "", "print the keyspace, the list or the plan as JSON", &words.json}},
       .examples = {{"kv-keyspace create carts --n 3 --w 1", "puts wait for one of three replicas"},
                    {"kv-keyspace alter carts --w 2", "from now on they wait for two"},
                    {"kv-keyspace create bills --placement dc1=2,dc2=1",
@@ -296,9 +282,10 @@ int main(int argc, char** argv) {
                    {"kv-keyspace create events --group-by /", "ann/1 and ann/2 share a partition"},
                    {"kv-keyspace list", "print all keyspaces"}},
       .notes =
-          "Exit: 0 done; 1 no such keyspace, or not confirmed; 2 bad input, or the change was "
-          "refused;\n"
-          "3 unavailable, and nothing was changed; 4 unknown: the change may have been made.",
+          "Exit: 0 done; 1 not confirmed, or no such keyspace to show, empty or drop;\n"
+          "2 bad input, or the change was refused;\n"
+          "3 unavailable, and nothing was changed; 4 unknown: the change may have been made;\n"
+          "5 another change has replaced this one during --wait.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, keyspace_actions(), argc, argv))
@@ -319,10 +306,14 @@ int main(int argc, char** argv) {
   if (!session) return kv::to_int(kv::tell_failure(messages, session.error()));
   if (words.action == "drop" || words.action == "empty")
     return kv::to_int(remove_keys(*session, words, messages));
+  if (words.action == "alter") {
+    const auto code = alter(*session, words, messages);
+    return kv::to_int(code ? *code : kv::tell_failure(messages, code.error()));
+  }
   const auto told = perform(*session, words, messages);
   if (!told) return kv::to_int(kv::tell_failure(messages, told.error()));
   if (const std::string waits = kv::what_waits_text(*told); !waits.empty()) messages.say(waits);
-  if (json) return kv::to_int(kv::print(messages, kv::json_line(*told)));
+  if (words.json) return kv::to_int(kv::print(messages, kv::json_line(*told)));
   const bool is_list = told->kind() == kv::Report::Kind::array;
   return kv::to_int(
       kv::print(messages, kv::keyspaces_text(is_list ? *told : kv::Report::array().append(*told))));

@@ -29,12 +29,13 @@ std::vector<kv::ActionHelp> member_actions() {
             "--if-absent: succeed if this member exists; refuse the number of a former member"}),
        {{"kv-member add 4=tcp://10.0.0.4:7001 --wait", "return when its replicas have arrived"}}},
       {"remove",
-       "N",
+       "N… | dc=NAME",
        "Move a running member's replicas to the others, and remove it",
        "A host must remain for each replica of a key. Stop the member when it is no longer "
        "listed.\nFor a member that will never run again, use dead.",
        change,
-       {{"kv-member remove 2 --wait", "return when member 2 can be stopped"}}},
+       {{"kv-member remove 2 --wait", "return when member 2 can be stopped"},
+        {"kv-member remove dc=dc1 --wait", "remove all members of data centre dc1"}}},
       {"replace",
        "N=ENDPOINT",
        "Remove a running member, and add another in one step",
@@ -58,19 +59,19 @@ std::vector<kv::ActionHelp> member_actions() {
        {{"kv-member plan dead 3", "show what would be lost"},
         {"kv-member dead 3 --wait", "rebuild its replicas"}}},
       {"standby",
-       "N",
+       "N… | dc=NAME",
        "Move a member's replicas to the others, but keep it as a member",
        "The action active gives it its share again.",
        change,
        {{"kv-member standby 4 --wait", "empty member 4"}}},
       {"active",
-       "N",
+       "N… | dc=NAME",
        "Give a standby its share of the replicas",
        "",
        change,
        {{"kv-member active 4 --wait", "fill member 4"}}},
       {"undo",
-       "N",
+       "N… | dc=NAME",
        "Cancel the removal of a member",
        "This works while the member is still listed. To undo an add, use remove.",
        change,
@@ -162,7 +163,8 @@ int main(int argc, char** argv) {
           "Moves continue if this command is interrupted.\n"
           "Exit: 0 done; 1 not confirmed; 2 bad input, or the change was refused; 3 unavailable, "
           "and\n"
-          "nothing was changed; 4 unknown: the change may have been made.",
+          "nothing was changed; 4 unknown: the change may have been made; 5 another change "
+          "has\nundone this one during --wait.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, member_actions(), argc, argv))

@@ -39,7 +39,7 @@ users may read. A file that root shares with another group by mode 640 keeps tha
 
 *alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
 are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
-as *kv-member*(1) does, and exit 4 if a coordinator that answers still lacks the map. A coordinator that knows of a newer map, but
+(*kv*(7), *COMMANDS*), and exit 4 if a coordinator that answers still lacks the map. A coordinator that knows of a newer map, but
 has failed to fetch it for the patience, refuses all requests that are made with clients' keys. After a start or a pause, it first
 asks the other members whether its map is the newest.
 

@@ -79,7 +79,7 @@ four. In place of _M_, the word *redis* or *http* names that gateway for *kill*,
 	*up*: start *kv-http*(8) and its console on this port of 127.0.0.1.
 
 	Both options also add the gateway to a cluster that exists, and later *up* commands start it again. Every local user can
-	connect, unless a password or token is set. In an encrypted cluster, *kv-cluster* therefore starts the gateway with
+	connect, unless a password or token is set. *kv-cluster* therefore starts the gateway with
 	*KV_ALLOW_LOCAL_USERS*, and says so. It does not if *--set* gives that gateway a _password\_file_, a _token\_file_ or
 	_allow\_local\_users_.
 

@@ -110,7 +110,8 @@ The patience is _coordinator.patience_ in *kv.toml*(5), one second by default. R
 
 *A pause of any process or disk that is shorter than the patience changes no result*, unless a timeout or ttl ends during the
 pause, or a queue fills up. A patience above one second does not cover longer pauses of a whole daemon, because gossip reports
-those.
+those. A member that keeps pausing counts as slow, and ap puts skip it (*kv-network*(7)). In the seconds in which that
+begins or ends, concurrent plain puts may become siblings, as they may when a member fails.
 
 # CHOOSING R AND W
 
@@ -146,6 +147,21 @@ Quorums by data centre never count fallbacks.
 
 A data centre that is cut off from the voters still serves local-quorum requests of a sloppy keyspace, even if its members
 restart.
+
+A data centre that loses its last replica of a key refuses local-quorum writes from the start of that step, and then also reads
+(exit 2). It also refuses such writes while its only replica moves in or out.
+
+## Changing N
+
+When *kv-keyspace alter* changes N, an R or W that was a majority remains one. If R + W was greater than N, it remains greater,
+and gets stay fresh at every step. *kv-keyspace show* prints the final values, and its *--json* has the current ones in _now_.
+
+While N rises, R and W may be higher than their final values, and a lower R or W takes effect after the last step. Until a new
+replica is filled, the member that it is copied from counts twice, except in quorums by data centre. Fewer than W members may then
+hold a write, and the partition may be unavailable while that member is down.
+
+While N falls, a write needs both the current quorum and the next one among the replicas that stay. From the start of each step,
+writes, and all requests of a cp keyspace, therefore tolerate only as many failures as with the next N.
 
 # SIBLINGS
 
@@ -284,6 +300,11 @@ until its refill has ended, or if its member is dead. Until an admin runs *kv-me
 If one replica is still whole, the partition's sloppy keyspaces work as usual once the others have caught up. If no replica can
 read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
 
+If a member has run without its volume, the volume counts as old when it returns, even if it has the only data. Stop the member,
+mount the volume, start the member, and run *kv-member accept-loss*, which adopts the old directory where no whole replica is left.
+Writes that only the temporary directory had are lost, so keys may have old values or return after a delete. Damaged blocks of
+other replicas need a second *accept-loss*.
+
 # LIMITS
 
 kv cannot detect or prevent the following.
@@ -302,7 +323,9 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 ## Lost replicas
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
-  had are gone. A backup cannot tell that a fallback has lost hints with its disk.
+  had are gone. A backup cannot tell that a fallback has lost hints with its disk. Nor can it tell that it lacks a _local-quorum_
+  put whose replicas are all down, if a move between data centres or a raise of N was cancelled or met a full disk during that put,
+  and repair has not run since.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
   losses. The same is true once a majority of a cp key's replicas is declared dead. Accepting covers only the loss that was shown.
 

@@ -380,8 +380,9 @@ key, even with key groups. The sum adds, modulo 2^64, a _hash_ of four u64 for e
 low half of its record's digest (_digest\_of_ in libkv/model/record.h).
 
 Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse format 3 and records of format 2, and those
-before 0.5.0 refuse format 4. A map has format 5 while a client has the role _monitor_. Versions before 0.7.0 refuse that, also in
-a backup. *kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
+before 0.5.0 refuse format 4. A map has format 5 while a client has the role _monitor_, a placement's N or target N is above 7, its
+target N is below its N, or a slot has the stage 3, 4 or 5 (with successor 0). Versions before 0.7.0 refuse that, also in a backup.
+*kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
 
 Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
 and 64. A kv-gossip sets them on a cp keyspace that lacks them.

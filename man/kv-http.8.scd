@@ -18,7 +18,7 @@ _/usr/share/doc/kv/applications.md_ has the set-up, examples, and an nginx confi
 
 kv-http reads the sections _[client]_ and _[http]_ of one file (*kv.toml*(5)). Start with the file that *kv-access add* prints;
 that client's role and keyspaces apply to all users of the gateway. By default it listens on 127.0.0.1:7080, without TLS.
-With a client's key, it serves data over TCP only if it has a token or admits all local users; see *ACCESS*.
+It serves data over TCP only if it has a token or admits all local users; see *ACCESS*.
 
 # ROUTES
 
@@ -40,6 +40,12 @@ With a client's key, it serves data over TCP only if it has a token or admits al
 |  POST
 :  /v1/_KEYSPACE_/
 :  stores many records
+|  POST
+:  /v1/_KEYSPACE_/?get
+:  reads many keys
+|  POST
+:  /v1/_KEYSPACE_/?delete
+:  deletes many keys
 |  POST
 :  /v1/_KEYSPACE_/?txn
 :  reads and changes several keys in one step
@@ -145,8 +151,20 @@ lines, and the status is one of these:
 
 The body has the rejected lines as *kv-put --rejects* writes them, and _reason_ begins with _unknown_ if a line may have been
 stored. Post that body to retry them, in parts if it is too large; a line is left out if a later one has replaced its key. Correct a
-malformed line in the original file. If all writes fail for _client.timeout_, or the gateway stops, the remaining lines are
+malformed line in the original file. If all writes fail for _client.timeout_, and so do the next ones, or if the gateway stops, the remaining lines are
 rejected without being sent. An error of the whole request, such as an empty body, is reported as for a PUT.
+
+# READING AND DELETING MANY KEYS
+
+These requests work in every kind of keyspace. Each line of the body names a key, as in _{"key":"user:1"}_, so the output of a scan
+will do. They are not atomic; for that, use *?txn*.
+
+A POST with *?delete* deletes the keys, as *kv-del --jsonl* does. It takes *?w* and *?strict*, and is otherwise a bulk load:
+_Kv-Stored_ counts the deletes, and the rejected lines can be posted with *?delete* again.
+
+A POST with *?get* returns a line for each key that has a value, in the order of the body, as *kv-get --jsonl* does. It takes
+*?r*, *?strict* and *?siblings*, and shows a key with siblings as a scan does. A malformed line or a key that cannot be read ends
+the request with an error status. If 256 KiB of lines have come before that, the response has begun, and ends as a failed scan does.
 
 # TRANSACTIONS
 
@@ -165,7 +183,11 @@ A GET without a key streams the keyspace in key order, as *kv-scan --jsonl* does
 *?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
 expires has its _expiry_, also without *?expiry*.
 
-If a scan fails after status 200 was sent, kv-http writes a last line, and closes the connection without the final chunk:
+With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If
+more keys may follow, it has the header _Kv-Cursor_. Repeat the request with *?cursor=* and that text until the header is missing.
+A cursor never expires, and works with any gateway. A page that cannot be read completely gets an error status.
+
+If any other scan fails after status 200 was sent, kv-http writes a last line, and closes the connection without the final chunk:
 
 ```
 {"key":null,"value":null,"error":"REASON"}
@@ -250,8 +272,8 @@ or repeated space. The field for a key or prefix reads the same notation.
 	files and CORS preflight requests are exempt.
 
 *Local users*
-	With a client's key and a TCP endpoint, even on the loopback, kv-http needs a token or _http.allow\_local\_users_, which admits
-	every user of the host. Without either, it starts only if its client has the role _monitor_, or if no coordinator answers within
+	To listen on TCP, even on the loopback, kv-http needs a token or _http.allow\_local\_users_, which admits every user of the
+	host. Only a gateway that uses unencrypted TCP endpoints of the cluster, as any user could, needs neither. Without either, it starts only if its client has the role _monitor_, or if no coordinator answers within
 	_client.timeout_ or five seconds, whichever is less. In the second case it logs _serves\_only\_status_. In both, it serves
 	_/health_, _/metrics_ and the console, and answers requests for keys with 403 until it is restarted, whatever the role becomes.
 	While that role is not _monitor_, _/health_ fails.
@@ -275,7 +297,7 @@ or repeated space. The field for a key or prefix reads the same notation.
 
 *CORS*
 	A listed origin gets 204 for OPTIONS, and may use GET, HEAD, PUT, POST and DELETE. It may send _Authorization_,
-	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Expiry_, _Kv-Stored_,
+	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Cursor_, _Kv-Expiry_, _Kv-Stored_,
 	_Kv-Rejected_, _Kv-Warning_ and _Retry-After_.
 
 Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have
@@ -332,7 +354,7 @@ An error's body is a line of text with the reason.
 :  1 to 1,024 bytes
 |  a value
 :  _value\_bytes\_max_, by default 1 MiB
-|  a bulk load
+|  the body of a bulk load, *?get* or *?delete*
 :  a quarter of _http.memory_, by default 64 MiB
 |  a request's URL and headers
 :  16 KiB (cookies: about 9 KiB), which must arrive within five seconds
@@ -354,7 +376,7 @@ write that is under way is never cut off. Scans and watches pause while their cl
 _/health_ and _/metrics_, and new requests get 503 earlier:
 
 - a PUT, if unfinished writes use three quarters of the memory;
-- a bulk load, if requests and responses use half, or other loads an eighth;
+- a bulk load, *?get* or *?delete*, if requests and responses use half, or others of these an eighth;
 - any request, if more than 128, plus 8 for each MiB of _http.memory_, wait for their response.
 
 # OPERATION
@@ -395,7 +417,7 @@ client was disconnected, at most once a second.
 
 *2*
 	The usage or a setting is wrong. The file of the token, the certificate or its key cannot be read or is invalid. An endpoint
-	is in use, or it is beyond the loopback without a token and TLS. The gateway would give all local users its client's key,
+	is in use, or it is beyond the loopback without a token and TLS. The gateway would give all local users its access to the cluster,
 	although _http.allow\_local\_users_ is not set.
 
 *3*

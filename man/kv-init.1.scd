@@ -15,8 +15,8 @@ member's labels, weight and endpoints from that member's *kv.toml*(5), and choos
 over data centres, racks and hosts. The keyspace _default_ gets N = min(3, members), and majorities as R and W. *kv-init* waits
 until all running daemons have the cluster map, and names on stderr those that lack it after *--timeout*.
 
-From then on, each member's data directory belongs to this cluster permanently. *kv-init* warns if the labels prevent an even
-spread of replicas, and fails if they allow no placement, as with fewer hosts than N.
+From then on, each member's data directory belongs to this cluster permanently. *kv-init* warns, and names the cause, if N or the
+labels prevent an even spread of replicas. It fails if they allow no placement, as with fewer hosts than N.
 
 Nothing is created if a member belongs to a cluster already, or does not answer in time. Two concurrent runs create one cluster.
 

@@ -41,9 +41,13 @@ busy gateway or C++ client waits up to 10 ms to fill each frame. If the coordina
 its load for two seconds, to compare it with the others. It repeats that after a minute, or when the delay has tripled.
 
 *Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
-to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. Writes still
-reach every replica, and an ap put still waits for its key's first replica, unless that times out. If at least two members,
-and half of those in use, are slow together, the cluster counts as overloaded, and none is avoided for five seconds.
+to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. If at least
+two members, and half of those in use, are slow together, the cluster counts as overloaded, and none is avoided for five seconds.
+
+An ap put waits for its key's first replica. If two coordinators of a data centre, in different racks if possible, find for some
+seconds that a member answers probes in 20 ms and ten times as long as the others, all coordinators and clients skip it for the next
+replica. That lasts at least ten seconds, and twice as long after each relapse, up to five minutes. The member still gets every
+write. Puts in an lww keyspace keep waiting for it, because a replica whose clock is behind could lose them.
 
 *Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means
 the coordinator's. If a request fails at up to three coordinators there, it tries the listed ones. If another data centre then

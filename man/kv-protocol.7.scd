@@ -451,7 +451,8 @@ poll, and have not been reset since the partition was read.
 26 GetRoutes    id u64, with_ring bool {, padding bytes}
 27 Routes       id u64, answer, detail text, epoch u64, cluster hash, member u16, dc text,
                 is_degraded bool, clock u64, now duration, has_ring bool, ring
-                {, requests u64, is_saturated bool, suspect u16, padding bytes}
+                {, requests u64, is_saturated bool, suspect u16, padding bytes,
+                passed_over list of u16}
 
 ring       [partition_bits u8, members list of member, placements list of placement,
             keyspaces list of keyspace]
@@ -467,7 +468,8 @@ _ok_ means that the coordinator would refuse other requests too. _is\_degraded_ 
 cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_. _requests_ is
 one more than the requests that it has received since its start, and _is\_saturated_ means that it is short of processor time.
 _suspect_ is the only member of its data centre whose link it finds bad, or 0. It returns up to 9,216 bytes of _padding_, with which
-a client can test its connection. A kv-node returns the _padding_ of a Hello.
+a client can test its connection. A kv-node returns the _padding_ of a Hello. _passed\_over_ lists the members that are too slow
+to order ap puts, so a client should send such puts to the next replica.
 
 The ring lists the active members of the coordinator's data centre, and the keyspaces that the client may use. _placement_ is an
 index into _placements_, and _created_ is the keyspace's first epoch. For each partition (*THE CLUSTER MAP*), _replicas_ has _n_
@@ -540,12 +542,13 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 
 *ring*
 	Returns the same, plus placements, each with id, n, and a row for each partition (slots, fallbacks, leaving, changed). A slot
-	has an owner, a successor while it moves, and successor\_is\_read in the move's last stage.
+	has an owner, a successor while it moves, and successor\_is\_read in the move's last stage. A slot that is being dropped
+	has _dropping_, and _is\_read_, which is false once reads leave it out.
 
 *keyspaces*
 	Returns an array of maps with name, id, kind, n, r, w, strict, lww and created\_epoch. Where they apply, it adds r\_quorum,
 	w\_quorum, group\_by, group\_fields, read\_only, protected, transactions and large\_transactions. The last two are true
-	for a cp keyspace. While N rises, n, r and w
+	for a cp keyspace. While N changes, n, r and w
 	are the targets, and _now_ has the current values.
 
 *status*
@@ -558,7 +561,7 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 	  _cannot\_reach\_itself_ is true if it is displaced only because its own address does not lead to it. _shared\_settings_ maps
 	  the settings on which all members must agree to their values, as text.
 	- coordinator: _replicas_ (member, answers, mean\_us, lasting\_us, typical\_us), the response times of the last five to ten seconds.
-	  _asker\_role_ is the role of the client that asks, if it has a key of its own.
+	  _passed\_over_ is as in *Routes*. _asker\_role_ is the role of the client that asks, if it has a key of its own.
 	- node: _start\_judged_, _verdict\_is\_overdue_, _log\_failed_, _copies\_damaged_ and _copies\_not\_mended_ (placement,
 	  partition), _size\_limits_ (keyspace, bytes, share), _intents_ and _oldest\_intents_ (keyspace, age\_us). The last two are
 	  incomplete while _searches\_intents_ is true. In _storage_, _lacks\_space_ is true if writes are refused for lack of disk space.
@@ -737,6 +740,7 @@ Coordinators and kv-repairs exchange these with kv-nodes:
                   accepted list of partition, outdated list of partition, damaged list of partition
 77 OwedPaid       id, epoch, paid list of [partition, member u16, mark u64],
                   level list of partition, life u64, caught_up list of partition
+                  {, synced list of partition}
 78 MoveStatus     id, epoch
 79 MoveStatusTold id, answer, epoch, filling list of partition, hints list of partition,
                   silent list of partition, returning list of partition
@@ -769,7 +773,7 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 ```
  96 Heartbeats    from u16, epoch, rows list of [member u16, start u64, counter u64,
                   daemons_up u8, suspicions list of [suspecter u16, start u64, counter u64]
-                  {, capabilities u64}] {, clock time, cluster_time time}
+                  {, capabilities u64, slow_peers list of u16}] {, clock time, cluster_time time}
  97 MapPull       have u64
  98 MapPush       map
  99 Prepare       id, epoch, ballot, cluster hash {, capabilities}
@@ -780,10 +784,11 @@ and answer it with *MapPush*. Here a _ballot_ is [counter u64, member u16].
 103 Propose       id, time_left, map {, capabilities u64}
 104 Proposed      id, answer, epoch, detail text
 105 Watch         daemon u8, member u16, epoch, liveness_version u64 {, disk_is_full bool,
-                  capabilities u64, is_displaced bool, sent_at duration}
+                  capabilities u64, is_displaced bool, sent_at duration,
+                  slow_peers list of u16}
 106 ViewTold      epoch, map, liveness_version u64, members list of [member u16, liveness u8,
-                  daemons_up u8 {, release u8}], capabilities u64, time_source u8,
-                  cluster_time time, watch_sent_at duration
+                  daemons_up u8 {, release u8, slow_peers list of u16}], capabilities u64,
+                  time_source u8, cluster_time time, watch_sent_at duration
 107 StartShown    id, member u16, incarnation u64, start_number u64, incarnation_is_new bool,
                   run u64, judged_start u64, was_judged bool, base u64, names list of u64
 108 StartJudged   id, known bool, yes u8, answered u8, voters u8, behind bool, latest u64
@@ -803,7 +808,12 @@ waits for its kv-node. In *ViewTold*, it also marks a member that is suspect onl
 The _capabilities_ of a heartbeat's row are those of the member's oldest daemon,
 and _release_ is that daemon's minor number, or 0 if it is not known.
 The _release_ of *Introduced* is the member's minor number, and 6 if it is absent.
+_slow\_peers_ are up to eight members whose kv-nodes that member's coordinator finds far slower than the others.
 _liveness_ is 0 for alive, 1 for suspect and 2 for down.
+
+Before a slot is dropped or moves to another data centre, the replicas that stay must be compared with all others of the row. Until
+then, they are listed in _refilling_ of *OwedTold* and _filling_ of *MoveStatusTold*. _synced_ in *OwedPaid* reports that
+comparison, and ends no refill.
 
 # THE CLUSTER MAP
 
@@ -814,7 +824,8 @@ map        [format, cluster id (bin 16), epoch, partition bits, members, voters,
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
              release: the minor number of the release that all members have been seen to run;
              6 if it is absent
-             format: 5 while a client has role 3, else 4 while a keyspace has flag 64,
+             format: 5 while a client has role 3, an n or target n is above 7, a target n is
+             below its n, or a slot has stage 3 to 5; else 4 while a keyspace has flag 64,
              else 3 while one has flag 16, else 2 while one has key groups, else 1
              the last five: omitted from the end if empty, false or absent
 member     [number, dc, rack, host, endpoints, weight, state, store id]
@@ -825,9 +836,13 @@ placement  [id, n, counts, table {, grows, target n, target counts}]
              counts: flat array: dc, replicas, ...
              table: a row for each partition
              grows: true while a raise of N leaves members with two slots in a row
-             targets: only while N rises; n and counts then describe the current step
+             targets: only while N changes; n and counts then describe the current step,
+             and counts are empty while target n is below n
 row        [changed, owners, fallbacks, leaving, moves {, purge round, floor, ap floor}]
              moves: flat array: slot index, successor, stage, ...
+             stage of a move: 1 the owner is read, 2 the successor is read
+             stage of a drop, with successor 0: 3 the others sync, 4 it is not read,
+             5 the drop is being undone, and it is read again
              purge round, floor: only after a purge
              ap floor: only while it is below the floor
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
@@ -836,7 +851,7 @@ keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
              flags: 1 strict, 2 last write wins, 4 read-only, 8 protected, 16 and 64 transactions
              (kv-gossip sets both on every cp keyspace), 32 only in old maps
              quorums: 0, or 253 (local-quorum) or 252 (each-quorum) to override r and w
-             targets: the final R and W while N rises, else 0
+             targets: the final R and W while N changes, else 0
              separator, fields: only with key groups or a size limit; empty separator: no groups
              bytes max: only with a size limit
 client     [name, public key (bin 32), role, keyspace names]

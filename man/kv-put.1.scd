@@ -24,7 +24,8 @@ If _VALUE_ is missing or *-*, the value is all of stdin. A terminal or a partly 
 ## Streams
 
 With a format option, *kv-put* stores all records on stdin, in parallel and in bounded memory. A key's last record wins. A failed
-record does not stop the others. The first ten failures and a summary go to stderr. Up to 2,048 records or 8 MiB are in flight.
+record does not stop the others. The first ten failures and a summary go to stderr. With routing, it reads up to 32 MiB
+ahead and sends each partition's records together, so records of different keys may be stored in any order.
 
 # OPTIONS
 

@@ -24,8 +24,8 @@ kv-redis reads the sections _[client]_ and _[redis]_ of one file (*kv.toml*(5)).
 that client's rights apply to all users of the gateway. By default it listens on 127.0.0.1:6379, and serves
 the keyspace _redis_ as database 0. It notices changes of a keyspace within two seconds.
 
-With a client's key and a TCP endpoint, even on the loopback, kv-redis starts only if it has _redis.password\_file_ or
-_redis.allow\_local\_users_. The latter admits every user of the host.
+To listen on TCP, even on the loopback, kv-redis needs _redis.password\_file_ or _redis.allow\_local\_users_, which admits every
+user of the host. Only a gateway that uses unencrypted TCP endpoints of the cluster, as any user could, needs neither.
 
 # TLS
 
@@ -260,8 +260,8 @@ the metrics.
 	It stopped cleanly after SIGTERM or SIGINT.
 
 *2*
-	The usage, a setting or a database's keyspace is unfit, or an endpoint is in use. The gateway has a client's key and a TCP
-	endpoint, but neither a password nor _redis.allow\_local\_users_.
+	The usage, a setting or a database's keyspace is unfit, or an endpoint is in use. The gateway listens on TCP, and needs
+	a password or _redis.allow\_local\_users_.
 
 *3*
 	An endpoint's address is on no interface, or its name is not known.

@@ -58,8 +58,11 @@ until *kv-member accept-loss*. Damaged replicas of one partition take turns, and
 
 ## Moves and purges
 
-The kv-repair of the lowest running member leads the moves after members have joined or left (*kv-member*(1)), and raises N
-(*kv-keyspace*(1)). It also leads the purges (*kv-consistency*(7)). From 16 members on, up to eight share them.
+The kv-repair of the lowest running member leads the moves after members have joined or left (*kv-member*(1)), and raises and lowers
+N (*kv-keyspace*(1)). It also leads the purges (*kv-consistency*(7)). From 16 members on, up to eight share them.
+
+Before a replica is dropped or moves to another data centre, the kv-repair of each replica that stays compares it with all others
+of the partition. The step waits until they have all done so (*kv-ring*(1)).
 
 While clients are active, purges work for a fifth of the time. They run continuously if they fall behind, if a third of a member's
 data is dead, if its disk is full, or if a keyspace nears its size limit. They then slow the clients, so that dead data stays

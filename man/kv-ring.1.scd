@@ -11,7 +11,8 @@ kv-ring - show which members own which partitions
 # DESCRIPTION
 
 Each partition has N _slots_, one for each replica, and a member owns each slot. For each placement that a keyspace uses, kv-ring
-prints a table of the members' shares, and then the partitions.
+prints its N, a table of the members' shares, and then the partitions. While N changes, its target follows, as in
+*N=5 (falling to 3)* or *N=3 (rising to 5)*.
 
 SLOTS counts a member's slots, and SHARE is their percentage. FIRST counts its first slots, for which it normally mints the puts.
 
@@ -28,6 +29,26 @@ Each row of partitions begins with the number of its first partition. A partitio
 
 *1>4*
 	The slot is moving from member 1 to member 4.
+
+*1,1>2*
+	N is rising, and the new second replica is being copied from member 1 to member 2.
+
+*2>-*
+	N is falling, and the replica of member 2 is being dropped.
+
+# HOW A PARTITION MOVES
+
+```
+   2          2 has the replica
+   2>4        writes go to both, and 4 copies the data
+   2>4        4 is in sync, and is read in place of 2
+   4          2 drops its replica
+```
+
+*kv-repair*(8) carries out these steps, and _/usr/share/doc/kv/sizing.md_ estimates their time. A move waits while its old or new
+owner is down, or a kv-repair that must fill the replica or deliver hints for it. It also waits while the new owner repairs damaged
+data. A move to another data centre waits until all replicas of its partition are running and in sync, and so does each step that
+lowers N. Such a step needs the kv-node and the kv-repair of every owner that is not declared dead.
 
 # OPTIONS
 
@@ -72,4 +93,4 @@ $ kv-ring --json | jq '.placements[0].rows[7]'
 
 # SEE ALSO
 
-*kv*(7), *kv-status*(1), *kv-explain*(1)
+*kv*(7), *kv-status*(1), *kv-explain*(1), *kv-member*(1), *kv-keyspace*(1)

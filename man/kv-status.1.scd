@@ -82,14 +82,14 @@ _trouble:_
 	The problem needs an admin. It concerns disks, lost data, the voters, the network, addresses, clocks, settings or the load.
 
 _finding:_
-	Requests fail (_outage_), members are catching up, or a member or daemon is down. The last becomes a trouble if it holds up a
-	refill or a purge, or if a move waits for that kv-repair.
+	Requests fail (_outage_), members are catching up, N is changing (_n-changes_), or a member or daemon is down. The last becomes
+	a trouble if it holds up a refill, a purge or a change of N, or if a move waits for that kv-repair.
 
 _upgrade:_
 	The members run different releases (_release-differs_). This alone leaves the cluster healthy.
 
-A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_, and otherwise _degraded_. These findings have
-thresholds or rules that their evidence does not show:
+A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_ and _n-changes_, and otherwise _degraded_. These
+findings have thresholds or rules that their evidence does not show:
 
 _setting-differs_
 	The kv-nodes and kv-coordinators do not all run with the same _value\_bytes\_max_, which is the only setting that must agree.

@@ -18,6 +18,9 @@ changes (*kv-consistency*(7)).
 $ kv-txn ann bob --with 'jq ".ann |= tonumber - 5 | .bob |= tonumber + 5"'
 ```
 
+Every cp keyspace has transactions, and they add no cost to its gets and puts. After each start, a kv-node reads its cp records once
+in the background, to count them and to find the locks of unfinished transactions.
+
 # FILTERS
 
 With *--with*, _CMD_ reads a snapshot of the keys as one JSON object of strings, with null for a missing key. Keys and values must be UTF-8. It

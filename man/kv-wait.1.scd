@@ -29,7 +29,7 @@ member of three down, they succeed, but *--ready* waits. Dead members (*kv-membe
 
 The cluster is *settled* when it is ready, and:
 
-- no replica is moving or due to move, no N is still rising, and no member is leaving;
+- no replica is moving or due to move, no N is still changing, and no member is leaving;
 - every voter that lost its disk votes again;
 - no member holds hints, owes repairs or is refilling;
 - every Merkle tree is built, and all replicas are equal;

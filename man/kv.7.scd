@@ -118,12 +118,12 @@ Parentheses give the terms of other systems, where they differ.
 	merge the result. (Riak: coordinate a put.)
 
 *move*
-	The transfer of a replica from its *owner* to a *successor*, after members have joined or left. (Cassandra: bootstrap,
-	decommission. Riak: ownership handoff.)
+	The transfer of a replica from its *owner* to a *successor*, after a change of the members or of a placement. (Cassandra:
+	bootstrap, decommission. Riak: ownership handoff.)
 
 *N, R, W*
-	N is the number of replicas of each key. A get reads R of them, and W must have a put on disk before it is acknowledged.
-	(Cassandra: replication factor and consistency levels. Riak: n\_val, r, dw.)
+	N is the number of replicas of each key, from 1 to 9. A get reads R of them, and W must have a put on disk before it is
+	acknowledged. (Cassandra: replication factor and consistency levels. Riak: n\_val, r, dw.)
 
 *owed*
 	A repair is owed if a write did not reach a replica and no fallback holds a hint for it. A kv-node records that, and kv-repair
@@ -167,8 +167,8 @@ Parentheses give the terms of other systems, where they differ.
 	log are also called segments.
 
 *settled*
-	The cluster is settled when all members run, the replicas are equal, and no hint, owed repair, refill or move is pending.
-	*kv-wait --settled* waits for that.
+	The cluster is settled when all members run, the replicas are equal, and no hint, owed repair, refill, move or change of N is
+	pending. *kv-wait --settled* waits for that.
 
 *sibling*
 	One of several values of a key whose writers did not know of each other. (Dynamo: divergent version.)
@@ -209,6 +209,12 @@ Parentheses give the terms of other systems, where they differ.
 
 In all commands, *--* ends the options, so that a key or value may begin with a dash, as in *kv-put -- offset -5*. A duration is a
 whole number with one of the units ns, us, ms, s, m, h and d, or a sum such as _1h30m_.
+
+A change of the cluster map needs a majority of the voters. *kv-member*(1) gives them *--timeout* plus a millisecond for each
+partition. Every command that makes such a change returns when all daemons of all running members have it. After *--timeout* it
+names those that lack it on stderr, and still exits 0 unless its page says otherwise, because they get the change when they
+return. It asks each member's coordinator at its endpoint in the map, so it skips a member whose coordinator is down, and waits for
+the whole timeout if a firewall blocks one.
 
 A command writes only data to stdout. Messages go to stderr, in this form:
 

@@ -145,8 +145,8 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	only by its owner. By default there is no password.
 
 *redis.allow\_local\_users* = true or false; default *false*; environment *KV_ALLOW_LOCAL_USERS*
-	Whether every user of this host may use kv-redis and its client's key without a password. With _client.secret\_key_ and a TCP
-	endpoint, kv-redis needs this or _password\_file_. A password that is set is always required.
+	Whether every user of this host may use kv-redis without a password. If it listens on TCP, and has _client.secret\_key_ or
+	an ipc endpoint of a coordinator, kv-redis needs this or _password\_file_. A password that is set is always required.
 
 *redis.certificate_file* = text
 	A PEM file with the TLS certificate and its chain. If this is set, all endpoints accept only TLS, and _private\_key\_file_ is
@@ -203,8 +203,8 @@ kv-http reads the files named here at its start and on SIGHUP.
 	owner. By default there is no token.
 
 *http.allow\_local\_users* = true or false; default *false*; environment *KV_ALLOW_LOCAL_USERS*
-	Whether every user of this host may use kv-http and its client's key without a token. With _client.secret\_key_ and a TCP
-	endpoint, kv-http needs this or _token\_file_ to serve keys. A token that is set is always required. See ACCESS in *kv-http*(8).
+	Whether every user of this host may use kv-http without a token. If it listens on TCP, and has _client.secret\_key_ or
+	an ipc endpoint of a coordinator, kv-http needs this or _token\_file_ to serve keys. A token that is set is always required. See ACCESS in *kv-http*(8).
 
 *http.certificate_file* = text
 	Like _redis.certificate\_file_. If this is set, all endpoints accept only HTTPS.

@@ -40,7 +40,7 @@ constexpr size_t locked_bytes_for(size_t transaction_bytes) {
 inline constexpr Duration abandoned_intent_age = 2s;
 
 // The cluster.
-inline constexpr size_t copies_max = 7;
+inline constexpr size_t copies_max = 9;
 inline constexpr unsigned partition_bits_max = 14;
 
 // Messages.

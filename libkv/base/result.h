@@ -42,6 +42,7 @@ enum class ErrorCode {
   try_too_short,  ///< A put has used up its try's time on a slow link.
   size_limit,     ///< The write would exceed its keyspace's `bytes_max`.
   missing_key,    ///< A JSON record has no key.
+  old_release,    ///< A member may run a release that would misread the next cluster map.
 };
 
 struct Error {

@@ -106,22 +106,39 @@ size_t Client::held_bytes() const {
 }
 
 void Client::start_in_flow(uint64_t flow, ClientMessage message,
-                           std::function<void(ClientReply)> done) {
+                           std::function<void(ClientReply)> done, bool continues_run) {
   excuse_callers_time();
   const Instant now = clock_.now();
   if (is_watch(message)) return launch(std::move(message), std::move(done), std::nullopt, now);
-  const auto [sender, demand, time] = std::visit(
+  auto [sender, demand, time] = std::visit(
       [flow](const auto& each) {
         return std::tuple(AdmissionQueue::Sender{window_of(each, hash64(each.keyspace)), 0, flow},
                           demand_of(each), std::min(each.time_left, limits::request_timeout_max));
       },
       message);
+  demand.continues_run = continues_run;
   if (const auto ticket = admission_.try_start(sender, demand, now))
     return launch(std::move(message), std::move(done), ticket, now);
   admission_.wait(sender, demand, waiting_.next_number(),
                   now + queue_time_max(time + time_for_size(message)));
   waiting_.add(Waiting{std::move(message), std::move(done), now - excused_time_});
   router_.on_waiting(waiting(), now);
+}
+
+uint64_t Client::add_source(std::weak_ptr<RequestSource> source) {
+  sources_.push_back(std::move(source));
+  return ++last_source_flow_;
+}
+
+/// Returns true if any of them has started a request.
+bool Client::ask_sources() {
+  bool has_started = false;
+  std::erase_if(sources_, [&](const std::weak_ptr<RequestSource>& each) {
+    const std::shared_ptr<RequestSource> source = each.lock();
+    if (source && source->start_more()) has_started = true;
+    return !source;
+  });
+  return has_started;
 }
 
 void Client::note_return_to_caller() {
@@ -594,6 +611,7 @@ void Client::wait(Duration limit, std::vector<pollfd>* polled) {
 
 void Client::turn(Duration limit, int also) {
   excuse_callers_time();
+  ask_sources();
   const size_t before = requests_.size();
   resume(clock_.now());
   flush_connections(true);
@@ -610,7 +628,9 @@ void Client::turn_after_poll(std::span<const pollfd> polled) {
   note_return_to_caller();  // The poll must not be excused if a callback starts a request.
   receive(polled);
   tick();
-  launch_waiting();
+  do {
+    launch_waiting();
+  } while (ask_sources());
   flush_connections(true);
   note_return_to_caller();
 }

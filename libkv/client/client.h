@@ -75,6 +75,14 @@ struct ClientOptions {
   ClientNetwork* network = nullptr;
 };
 
+/// Has requests to start whenever the client has room for them (pipeline.h).
+class RequestSource {
+ public:
+  virtual ~RequestSource() = default;
+  /// Returns true if it has started any.
+  virtual bool start_more() = 0;
+};
+
 class Client {
  public:
   /// `clock` must outlive it. `seed`: unpredictable; put ids are drawn from it.
@@ -92,7 +100,15 @@ class Client {
   /// may take; a put or transaction needs its put id.
   void start(ClientMessage message, std::function<void(ClientReply)> done);
   /// The same, but only requests of one `flow` keep their order. Flows take turns when they wait.
-  void start_in_flow(uint64_t flow, ClientMessage message, std::function<void(ClientReply)> done);
+  /// A request that `continues_run` may exceed the window, to share a frame with the one before it.
+  void start_in_flow(uint64_t flow, ClientMessage message, std::function<void(ClientReply)> done,
+                     bool continues_run = false);
+  /// Each turn asks the source for requests, as long as it exists. Returns a flow for them.
+  uint64_t add_source(std::weak_ptr<RequestSource> source);
+  /// Returns the partition of the request's key, or 0 if the client does not know the ring.
+  uint32_t partition_of(const ClientMessage& request) const {
+    return router_.partition_of(request);
+  }
   /// Bounds the values in flight, those of expected replies too. A keyspace gets at most half.
   void limit_bytes_in_flight(size_t bytes) { admission_.set_cost_max(bytes); }
   /// Returns the memory of the requests that have not ended.
@@ -198,6 +214,7 @@ class Client {
   void launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
               const std::optional<AdmissionQueue::Ticket>& ticket, Instant now);
   void launch_waiting();
+  bool ask_sources();
   void note_return_to_caller();
   void excuse_callers_time();
   void withdraw_unsent(size_t endpoint);
@@ -252,7 +269,9 @@ class Client {
   NumberedTable<Request> requests_;
   AdmissionQueue admission_;
   NumberedTable<Waiting> waiting_;
-  size_t request_bytes_ = 0;  ///< Of requests_.
+  std::vector<std::weak_ptr<RequestSource>> sources_;
+  uint64_t last_source_flow_ = UINT32_MAX;  ///< The lower ones are the caller's.
+  size_t request_bytes_ = 0;                ///< Of requests_.
   std::string last_failure_;  ///< The reason of the last request that has ended, if it has failed.
   /// The total time that does not count as waiting: slow links have moved long frames, or the
   /// timeouts were paused.

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/thresholds.h"
 
 namespace kv {
@@ -74,16 +75,22 @@ LoadSpread::Order LoadSpread::order_for(const Route& route, Instant now) const {
                                                                                     : Order::slots;
 }
 
+bool LoadSpread::is_passed_over(size_t member) const {
+  return contains(shared_->passed_over, members_[member].number);
+}
+
 bool LoadSpread::is_slow(size_t member, Instant now) const {
   const MemberNumber number = members_[member].number;
-  return shared_->slow_writes.is_slow(number, now) || shared_->slow_reads.is_slow(number, now);
+  return is_passed_over(member) || shared_->slow_writes.is_slow(number, now) ||
+         shared_->slow_reads.is_slow(number, now);
 }
 
 /// Writes leave a slow member together, because a key pays for each change of its coordinator.
 bool LoadSpread::avoids(size_t member, const Route& route, Order order, Instant now) const {
   if (route.kind == Route::Kind::any)
     return shared_->slow_reads.is_at_limit(members_[member].number, now);
-  // The first replica of an ap key mints its puts, whoever coordinates them.
+  if (route.kind == Route::Kind::ap_put && is_passed_over(member)) return true;
+  // Otherwise the first replica of an ap key mints its puts, whoever coordinates them.
   const bool has_choice = order == Order::ranks ||
                           (route.kind == Route::Kind::cp_put && now >= shared_->contended_until);
   return has_choice && is_slow(member, now);
@@ -190,6 +197,7 @@ void LoadSpread::note_probe_delay(size_t member, Duration delay, Instant now) {
 void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
   constexpr Duration kSaturationKept = 2s;
   MemberRanking::Member& ranked = *members_[member].ranked;
+  shared_->passed_over = report.passed_over;
   if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
   if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
   note_probe_delay(member, delay, now);

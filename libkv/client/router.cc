@@ -258,6 +258,11 @@ void Router::note_demand(const Route& route, Instant now) {
   }
 }
 
+uint32_t Router::partition_of(const ClientMessage& request) const {
+  const std::optional<Route> route = table_.route(request);
+  return route ? static_cast<uint32_t>(route->affinity) : 0;
+}
+
 std::vector<size_t> Router::alternatives(size_t first) const {
   std::vector<size_t> order;
   const auto add = [&](size_t coordinator) {

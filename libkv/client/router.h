@@ -115,6 +115,8 @@ class Router {
     return is_listed(coordinator) ? !coordinators_[coordinator].is_unused_twin
                                   : is_home(coordinator);
   }
+  /// Returns the partition of the request's key, or 0 if that is not known.
+  uint32_t partition_of(const ClientMessage& request) const;
   bool is_routing() const { return is_routing_ && spread_.has_targets(); }
   /// Returns true if the coordinator has recently reported that it is short of processor time.
   bool is_saturated(size_t coordinator, Instant now) const;

@@ -10,7 +10,7 @@ namespace kv {
 namespace {
 
 constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3,
-                   kMapFormatWithLargeIntents = 4, kMapFormatWithMonitors = 5;
+                   kMapFormatWithLargeIntents = 4, kMapFormatOfRelease7 = 5;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -124,8 +124,8 @@ void decode_moves(MsgpackReader& reader, PartitionRow* row) {
   for (size_t i = 0; i < numbers / kMoveNumbers && reader.ok(); ++i) {
     const uint64_t index = reader.unsigned_integer();
     const MemberNumber successor = decode_number(reader);
-    const auto stage =
-        static_cast<SlotStage>(reader.unsigned_integer(static_cast<uint64_t>(SlotStage::read_new)));
+    const auto stage = static_cast<SlotStage>(
+        reader.unsigned_integer(static_cast<uint64_t>(SlotStage::drop_undone)));
     if (!reader.ok() || index >= row->slots.size()) return reader.refuse();
     row->slots[index].successor = successor;
     row->slots[index].stage = stage;
@@ -365,11 +365,11 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_large_intents = std::ranges::any_of(map.keyspaces, [](const Keyspace& each) {
     return (transaction_flags(each) & kLargeIntentsFlag) != 0;
   });
-  writer.unsigned_integer(map.has_monitors()       ? kMapFormatWithMonitors
-                          : has_large_intents      ? kMapFormatWithLargeIntents
-                          : map.may_have_intents() ? kMapFormatWithIntents
-                          : map.has_key_groups()   ? kMapFormatWithGroups
-                                                   : kMapFormat);
+  writer.unsigned_integer(map.release_needed() >= 7 ? kMapFormatOfRelease7
+                          : has_large_intents       ? kMapFormatWithLargeIntents
+                          : map.may_have_intents()  ? kMapFormatWithIntents
+                          : map.has_key_groups()    ? kMapFormatWithGroups
+                                                    : kMapFormat);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -393,7 +393,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormatWithMonitors);
+  reader.format(kMapFormatOfRelease7);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

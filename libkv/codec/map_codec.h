@@ -5,9 +5,10 @@
 // over those it does not know. A greater format number is refused. A map has the format 2 only
 // while a keyspace has key groups: an older version would seek its keys in the wrong partitions. It
 // has the format 3 only while a keyspace may have intents, which an older version cannot read,
-// and the format 4 while those may list more keys than version 0.4.0 decodes.
+// and the format 4 while those may list more keys than version 0.4.0 decodes. It has the format
+// 5 while ClusterMap::release_needed() is 7.
 //
-//   map        [1 to 4, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
+//   map        [1 to 5, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason]
 //                then the clients, the dropped keyspaces, whether moves are paused, the revoked
 //                keys, and the members' release (6 if absent), as far as one is set

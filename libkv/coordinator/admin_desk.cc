@@ -440,7 +440,8 @@ Report AdminDesk::cluster() const {
   report.set("cluster", map.cluster.to_hex()).set("epoch", map.epoch);
   report.set("partitions", map.partitions()).set("reason", map.reason);
   report.set("asked_member", self_.number).set("capabilities", kOwnCapabilities);
-  report.set("release", release_text(map.release)).set("release_needed", map.release_needed());
+  const Release needed = map.release_needed();
+  report.set("release", release_text(map.release)).set("release_needed", needed);
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
   report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().expiry_time())));
@@ -462,7 +463,7 @@ Report AdminDesk::cluster() const {
     for (int d = 0; d < kDaemonKinds; ++d)
       daemons.set(to_string(static_cast<DaemonKind>(d)), (liveness.daemons_up & (1u << d)) != 0);
     row.set("daemons", std::move(daemons));
-    if (is_too_old(liveness.release, map.release_needed())) {
+    if (is_too_old(liveness.release, needed)) {
       row.set("too_old", true);
     } else if (liveness.release != 0) {
       row.set("release", release_text(liveness.release));

@@ -600,7 +600,8 @@ void CoordinatorService::replan(uint64_t number, Instant now) {
 }
 
 void CoordinatorService::on_view(Instant now) {
-  routing_.on_view(watch_.view());
+  routing_.on_view(watch_.view(), now);
+  pin_minters();
   nodes_.on_view(now);
   if (watch_.map()) {
     // A dead coordinator's intents make keys contended. Only an existing connection shows at once
@@ -668,6 +669,8 @@ void CoordinatorService::hedge_late_gets(Instant now) {
 /// A put at another replica could overtake one whose mint is in flight, and then lose to it. So
 /// such keys keep their minting replica until they have no mint in flight.
 void CoordinatorService::pin_minters() {
+  if (std::exchange(minter_changes_, routing_.minter_changes()) == routing_.minter_changes())
+    return;
   for (const uint64_t number : put_groups_.all()) hand_over(put_groups_, number);
   for (const uint64_t number : operation_numbers()) {
     if (awaited_minter(number) == 0) continue;
@@ -700,9 +703,8 @@ void CoordinatorService::on_tick(Instant now) {
   perform(ended);
   if (now >= nodes_.clocks_due()) nodes_.ask_clocks(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) on_transfers(*transfers, now);
-  const uint64_t link_changes = routing_.link_changes();
   nodes_.probe(now);
-  if (routing_.link_changes() != link_changes) pin_minters();
+  pin_minters();
   std::erase_if(pinned_keys_, [this](const auto& key) { return awaited_minter(key.second) == 0; });
   for (const uint64_t number : put_groups_.take_late(now)) hand_over(put_groups_, number);
   hedge_late_gets(now);

@@ -218,6 +218,7 @@ class CoordinatorService final : public LoopHandler {
   /// The keys that have had a mint in flight ever since a link became bad or good, each with the
   /// number of its latest put.
   std::map<std::pair<std::string, std::string>, uint64_t> pinned_keys_;
+  uint64_t minter_changes_ = 0;  ///< Those of routing_ for which keys were pinned.
   uint64_t next_operation_;
   GroupDesk<PutGroup> put_groups_{settings_.put, routing_, next_operation_};
   GroupDesk<GetGroup> get_groups_{settings_.get, routing_, next_operation_};

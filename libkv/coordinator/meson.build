@@ -23,6 +23,7 @@ room_sources += files(
   'plan/put_layout.cc',
   'plan/quorum.cc',
   'plan/routing.cc',
+  'plan/slow_verdict.cc',
   'put/put_group.cc',
   'put/put_machine.cc',
   'put/put_messages.cc',

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kClockInterval = 1s;
 /// Marks a Hello as a trial.
 constexpr msg::RequestId kTrialId = 2;
+/// Marks a Hello as a timed probe. The other bits of its id are the time at which it was sent.
+constexpr msg::RequestId kTimedProbe = msg::RequestId{1} << 63;
 
 }  // namespace
 
@@ -29,7 +31,9 @@ MemberNumber NodeLinks::on_frame(PeerId from, Instant now) {
 void NodeLinks::on_hello_done(const msg::HelloDone& answer, Instant now) {
   routing_.hear_clock(answer.member, answer.now, now);
   if (answer.id == kTrialId) routing_.on_trial_answered(answer.member, now);
-  confirmation_.on_answer(answer);
+  if (answer.id < kTimedProbe) return confirmation_.on_answer(answer);
+  const Instant sent{Duration(static_cast<Duration::rep>(answer.id - kTimedProbe))};
+  if (sent <= now) routing_.on_probe_answered(answer.member, now - sent, now);
 }
 
 void NodeLinks::on_view(Instant now) {
@@ -123,6 +127,9 @@ void NodeLinks::probe(Instant now) {
     outbox_.add(watch_.node(member), msg::Hello{kTrialId, 0, "", Probation::padding()});
     routing_.silence().asked(member, now);
   }
+  for (const MemberNumber member : routing_.take_due_probes(now))
+    say_hello(member, now, kTimedProbe + static_cast<uint64_t>(now.time_since_epoch().count()));
+  watch_.note_slow_peers(routing_.verdict().reports(now));
 }
 
 void NodeLinks::say_hello(MemberNumber member, Instant now, msg::RequestId id) {

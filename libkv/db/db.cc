@@ -69,6 +69,12 @@ Status check_no_siblings(std::string_view key, const Record& record, const char*
       printable(key) + ": has " + std::to_string(record.siblings.size()) + " siblings: " + advice);
 }
 
+Result<std::string> value_of(std::string_view key, const Record& record) {
+  if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
+  KV_TRY(check_no_siblings(key, record, "use get_all() or merge()"));
+  return std::string(record.siblings[0].value.view());
+}
+
 /// Makes the put replace only what was read.
 void restrict_to(const Record& read, msg::ClientPut* put) {
   if (read.kind == RecordKind::linearizable) return require_unchanged(read, put);
@@ -136,20 +142,30 @@ class Db::Call {
 
   ConflictPause conflict_pause() { return {client_.client(), db_.shared_->timeout}; }
 
-  /// The record has no siblings if the key does not exist.
-  Result<Record> read(std::string_view key) {
+  Result<ClientMessage> get_of(std::string_view key) const {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto get = request<msg::ClientGet>();
     get.key = SharedBytes::copy_of(key);
-    auto got = std::get<msg::GetDone>(client_.run(std::move(get)));
+    return get;
+  }
+
+  /// The record has no siblings if the key does not exist.
+  Result<Record> record_in(ClientReply reply) const {
+    auto& got = std::get<msg::GetDone>(reply);
     KV_TRY(check_keyspace(got.answer, got.detail));
     if (got.answer == Answer::ok || got.answer == Answer::not_found) return std::move(got.record);
     return fail(error_of_read(got.answer, got.detail));
   }
 
+  Result<Record> read(std::string_view key) {
+    KV_ASSIGN(ClientMessage get, get_of(key));
+    return record_in(client_.run(std::move(get)));
+  }
+
   /// Deletes the key if there is no value. With `replaced`, it replaces only that record.
-  Status write(std::string_view key, std::optional<std::string_view> value,
-               const ExpiryOptions& expiry, const Record* replaced = nullptr) {
+  Result<ClientMessage> put_of(std::string_view key, std::optional<std::string_view> value,
+                               const ExpiryOptions& expiry,
+                               const Record* replaced = nullptr) const {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto put = request<msg::ClientPut>();
     put.key = SharedBytes::copy_of(key);
@@ -161,7 +177,38 @@ class Db::Call {
                          &put);
     }
     if (replaced != nullptr) restrict_to(*replaced, &put);
+    return put;
+  }
+
+  Status write(std::string_view key, std::optional<std::string_view> value,
+               const ExpiryOptions& expiry, const Record* replaced = nullptr) {
+    KV_ASSIGN(ClientMessage put, put_of(key, value, expiry, replaced));
     return status_of(std::get<msg::PutDone>(client_.run(std::move(put))));
+  }
+
+  std::vector<Result<std::string>> read_many(const std::vector<std::string>& keys) {
+    std::vector<Result<std::string>> values(keys.size(), fail(ErrorKind::unavailable, ""));
+    client_.run_many({keys.size(), [&](size_t i) { return get_of(keys[i]); },
+                      [&](size_t i, Result<ClientReply> reply) {
+                        const Result<Record> record =
+                            reply ? record_in(std::move(*reply)) : fail(reply.error());
+                        values[i] = record ? value_of(keys[i], *record) : fail(record.error());
+                      },
+                      db_.shared_->timeout});
+    return values;
+  }
+
+  /// `put_at` returns the put with this index.
+  std::vector<Status> write_many(size_t count,
+                                 std::function<Result<ClientMessage>(size_t)> put_at) {
+    std::vector<Status> outcomes(count, fail(ErrorKind::unknown, ""));
+    client_.run_many({count, std::move(put_at),
+                      [&](size_t i, Result<ClientReply> reply) {
+                        outcomes[i] =
+                            reply ? status_of(std::get<msg::PutDone>(*reply)) : fail(reply.error());
+                      },
+                      db_.shared_->timeout});
+    return outcomes;
   }
 
   /// Retries only after a conflict, which the Client reports only if no attempt was stored.
@@ -231,9 +278,7 @@ Db Db::with_keyspace(std::string name) const {
 
 Result<std::string> Db::get(std::string_view key) const {
   KV_ASSIGN(const Record record, Call(*this).read(key));
-  if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
-  KV_TRY(check_no_siblings(key, record, "use get_all() or merge()"));
-  return std::string(record.siblings[0].value.view());
+  return value_of(key, record);
 }
 
 Result<std::vector<std::string>> Db::get_all(std::string_view key) const {
@@ -255,6 +300,25 @@ Status Db::put(std::string_view key, std::string_view value, Ttl ttl) const {
 
 Status Db::remove(std::string_view key) const {
   return Call(*this).write(key, std::nullopt, {});
+}
+
+std::vector<Result<std::string>> Db::get_many(const std::vector<std::string>& keys) const {
+  return Call(*this).read_many(keys);
+}
+
+std::vector<Status> Db::put_many(const std::vector<std::pair<std::string, std::string>>& pairs,
+                                 Ttl ttl) const {
+  Call call(*this);
+  return call.write_many(pairs.size(), [&](size_t i) -> Result<ClientMessage> {
+    KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+    return call.put_of(pairs[i].first, pairs[i].second, expiry);
+  });
+}
+
+std::vector<Status> Db::remove_many(const std::vector<std::string>& keys) const {
+  Call call(*this);
+  return call.write_many(keys.size(),
+                         [&](size_t i) { return call.put_of(keys[i], std::nullopt, {}); });
 }
 
 Result<Db::Value> Db::update(std::string_view key,

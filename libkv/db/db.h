@@ -12,7 +12,7 @@
 // Errors. A Result or Status is true on success, like std::expected. Otherwise error().what is a
 // message for a person, and error().kind is one of these values of kv::ErrorKind:
 //
-//   not_found    The key does not exist. Only get() and get_expiry() return this.
+//   not_found    The key does not exist. Only get(), get_many() and get_expiry() return this.
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
 //   conflict     The key has siblings, or others kept changing it. Nothing was stored.
@@ -42,6 +42,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "libkv/base/result.h"
@@ -111,6 +112,21 @@ class Db {
 
   /// Deletes the key. It is not an error if the key does not exist.
   [[nodiscard]] Status remove(std::string_view key) const;
+
+  /// These do what get(), put() and remove() do, for any number of keys and many times faster than
+  /// a loop. They return one result for each element, in the same order.
+  ///
+  ///   for (const kv::Status& stored : db.put_many({{"a", "1"}, {"b", "2"}}))
+  ///     if (!stored) report(stored.error().what);
+  ///
+  /// Each key succeeds or fails by itself, and only the writes of one key keep their order. For all
+  /// or nothing, use transact(). The timeout applies to each key. If all keep failing, the
+  /// remaining ones are unavailable without being tried.
+  [[nodiscard]] std::vector<Result<std::string>> get_many(
+      const std::vector<std::string>& keys) const;
+  [[nodiscard]] std::vector<Status> put_many(
+      const std::vector<std::pair<std::string, std::string>>& pairs, Ttl ttl = {}) const;
+  [[nodiscard]] std::vector<Status> remove_many(const std::vector<std::string>& keys) const;
 
   /// Atomically replaces the key's value with the result of `change`, and returns the new value.
   /// The keyspace must be of `--kind cp`.

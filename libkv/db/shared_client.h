@@ -7,26 +7,39 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 #include <sys/types.h>
 
 #include "libkv/base/descriptor.h"
 #include "libkv/base/posix_environment.h"
-#include "libkv/client/client.h"
+#include "libkv/client/pipeline.h"
 
 namespace kv {
 
 class SharedClient {
  public:
+  /// Many gets, or many puts. Any waiting thread may call the functions, one at a time.
+  struct Batch {
+    size_t count = 0;
+    std::function<Result<ClientMessage>(size_t index)> request_at;
+    /// Gets each request's reply, or the error of request_at().
+    std::function<void(size_t index, Result<ClientReply>)> on_outcome;
+    Duration gives_up_after{};  ///< See Pipeline::Options.
+  };
+
   explicit SharedClient(ClientOptions options);
 
   /// Gives a write its put id, sends the request, and waits for its reply. It may be called in a
   /// child process, even if other threads were in a call at the fork.
   ClientReply run(ClientMessage request);
+  /// The same for a batch, through a pipeline.
+  void run_many(Batch batch);
   /// Other threads may call only its now() and sleep().
   const Client& client() const { return client_; }
 
@@ -34,12 +47,20 @@ class SharedClient {
   struct Call {
     std::optional<ClientMessage> request;  ///< Until it is started.
     std::optional<ClientReply> reply;
+    Batch batch;
+    std::shared_ptr<Pipeline> pipeline;
+    size_t added = 0;             ///< The batch's requests that were made.
+    std::vector<size_t> indices;  ///< Of those that went into the pipeline.
+    bool is_done = false;
     std::condition_variable changed;
   };
   class Place;
 
   void adopt_process();
   void reset_after_fork(bool was_adopting);
+  void wait_for(const std::shared_ptr<Call>& call);
+  void start(const std::shared_ptr<Call>& call);
+  bool advance_batch(Call& call);
   void drive(std::unique_lock<std::mutex>& lock);
 
   SystemClock clock_;

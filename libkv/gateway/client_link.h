@@ -61,6 +61,7 @@ class ClientLink final : public ClusterLink {
     return clock_offset_ ? session_.clock().wall() + *clock_offset_ : WallTime();
   }
 
+  Client& client() { return session_.client(); }
   ClusterId cluster() const { return session_.client().cluster(); }
   size_t memory_bytes() const { return memory_bytes_; }
   size_t held_bytes() const { return session_.client().held_bytes(); }

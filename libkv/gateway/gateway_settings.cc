@@ -56,7 +56,12 @@ Status check_gateway_key(const Settings& settings) {
 
 Status check_gateway_is_closed(const Settings& settings, const std::string& section,
                                const std::string& secret_setting) {
-  if (!settings.has("client.secret_key") || settings.has(section + "." + secret_setting) ||
+  // Without a key and a Unix socket, the gateway reaches only what every user can reach.
+  const bool has_own_access =
+      settings.has("client.secret_key") ||
+      std::ranges::any_of(settings.endpoints("client.endpoint"),
+                          [](const std::string& each) { return each.starts_with("ipc:"); });
+  if (!has_own_access || settings.has(section + "." + secret_setting) ||
       settings.flag(section + ".allow_local_users"))
     return {};
   const std::vector<std::string> endpoints = settings.endpoints(section + ".listen");
@@ -65,7 +70,7 @@ Status check_gateway_is_closed(const Settings& settings, const std::string& sect
   if (open == endpoints.end()) return {};
   return fail(ErrorKind::invalid,
               "at " + *open +
-                  ", every user of this host could reach the data with this client's key: set " +
+                  ", every user of this host could reach the data through this gateway: set " +
                   secret_setting + " in [" + section +
                   "], or admit them all with allow_local_users = true there or "
                   "KV_ALLOW_LOCAL_USERS=true; see kv-" +

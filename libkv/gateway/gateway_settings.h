@@ -26,8 +26,9 @@ Result<GatewaySettings> gateway_settings(const Settings& settings, const std::st
 /// cluster's key without a client's key, or a client's key with an ipc endpoint. Errors: invalid.
 Status check_gateway_key(const Settings& settings);
 
-/// Refuses settings with which every user of this host could use the client's key, unless they
-/// allow that. The arguments are those of gateway_settings(). Errors: invalid.
+/// Refuses settings with which every user of this host could use the client's key, or the
+/// gateway's access to a coordinator's Unix socket, unless they allow that. The arguments are those
+/// of gateway_settings(). Errors: invalid.
 Status check_gateway_is_closed(const Settings& settings, const std::string& section,
                                const std::string& secret_setting);
 

@@ -56,6 +56,7 @@ class HttpExchange {
 
   HttpRequest request;
   HttpHeaders common_headers;  ///< They are added to whatever response it gets.
+  bool only_reads = false;     ///< It changes nothing, whatever its method.
   bool is_endless = false;     ///< Its stream ends when the client closes its sending side.
 
   // For the handler. These do nothing once the exchange is closed.

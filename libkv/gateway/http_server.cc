@@ -265,7 +265,8 @@ void MicroServer::free_memory() {
     // The outcome of a write must not be lost. A bulk load streams its outcome.
     const bool is_under_way = connection.phase == Phase::handled ||
                               connection.exchange->stream() != HttpExchange::Stream::none;
-    return is_under_way && !connection.exchange->request.reads() ? 0 : connection.held_bytes;
+    const bool reads = connection.exchange->request.reads() || connection.exchange->only_reads;
+    return is_under_way && !reads ? 0 : connection.held_bytes;
   };
   while (held_bytes_ > held_bytes_max()) {
     const auto largest = std::ranges::max_element(connections_, {}, droppable_bytes);

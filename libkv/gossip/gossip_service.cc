@@ -263,6 +263,7 @@ void GossipService::on_tick(Instant now) {
   board_.on_tick(now);
   detector_.announce(board_.release());
   detector_.on_daemons_up(state_bits(), now, actions);
+  detector_.on_slow_peers(board_.slow_peers(), actions);
   detector_.on_tick(now, actions);
   spread_.on_tick(now, actions);
   if (const Transfers* transfers = peers_.measure(DaemonKind::gossip, now))

@@ -38,7 +38,7 @@ struct Keyspace {
   bool last_write_wins = false;
   Duration ttl = Duration::zero();  ///< Zero: values do not expire by themselves.
   Epoch created = 0;
-  /// While N rises: the R and W that follow the last step (raise_copies.h). Else 0.
+  /// While N changes: the R and W that follow the last step. Else 0.
   uint8_t target_r = 0, target_w = 0;
   KeyGroups groups = {};      ///< Fixed at creation.
   bool is_read_only = false;  ///< Coordinators refuse its writes, and it cannot be emptied.

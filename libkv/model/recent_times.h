@@ -69,4 +69,9 @@ class RecentTimes {
   std::array<Slice, kSlices> slices_{};
 };
 
+/// Returns true if a member with this lasting answer time counts as slow beside its peers.
+inline bool is_far_slower(Duration lasting, Duration of_peers) {
+  return lasting >= 20ms && lasting >= 10 * of_peers;
+}
+
 }  // namespace kv

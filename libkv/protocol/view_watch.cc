@@ -35,7 +35,7 @@ bool ViewWatch::take_liveness(const msg::ViewTold& told) {
   liveness_version_ = told.liveness_version;
   std::map<MemberNumber, MemberLiveness> liveness;
   for (const msg::MemberSeen& seen : told.members) {
-    liveness[seen.member] = {seen.liveness, seen.daemons_up, seen.release};
+    liveness[seen.member] = {seen.liveness, seen.daemons_up, seen.release, seen.slow_peers};
   }
   if (liveness == view_.liveness) return false;
   view_.liveness = std::move(liveness);
@@ -53,8 +53,8 @@ void ViewWatch::ask_now(Instant now, std::vector<msg::Watch>& to_send) const {
 }
 
 msg::Watch ViewWatch::watch(uint64_t liveness_version, Instant now) const {
-  return {settings_.daemon, settings_.self,   view_.epoch(), liveness_version,
-          disk_is_full_,    kOwnCapabilities, is_displaced_, now.time_since_epoch()};
+  return {settings_.daemon, settings_.self, view_.epoch(),          liveness_version, disk_is_full_,
+          kOwnCapabilities, is_displaced_,  now.time_since_epoch(), slow_peers_};
 }
 
 void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news, Instant now,
@@ -67,6 +67,7 @@ void WatchBoard::on_watch(const msg::Watch& watch, AskerId id, const News& news,
   if (watcher.is_own) last_heard_[watch.daemon] = release_of(watch.capabilities);
   watcher.sent_at = watch.sent_at;
   watcher.disk_is_full = watch.disk_is_full;
+  watcher.slow_peers = watch.slow_peers;
   watcher.seen_at = now;
   watcher.epoch = watch.epoch;
   watcher.liveness_version = watch.liveness_version;
@@ -84,7 +85,8 @@ void WatchBoard::tell(AskerId id, Watcher& watcher, const News& news, GossipActi
   if (told.epoch > watcher.epoch) told.map = news.map;
   if (news.liveness_version != watcher.liveness_version) {
     for (const auto& [member, seen] : news.liveness) {
-      told.members.push_back({member, seen.liveness, seen.daemons_up, seen.release});
+      told.members.push_back(
+          {member, seen.liveness, seen.daemons_up, seen.release, seen.slow_peers});
     }
   }
   watcher.epoch = std::max(watcher.epoch, told.epoch);
@@ -117,6 +119,12 @@ Instant WatchBoard::next_wake() const {
     wake = std::min(wake, watcher.seen_at + settings_.lost_after);
   }
   return wake;
+}
+
+msg::Members WatchBoard::slow_peers() const {
+  for (const auto& [id, watcher] : watchers_)
+    if (watcher.is_own && !watcher.slow_peers.empty()) return watcher.slow_peers;
+  return {};
 }
 
 Release WatchBoard::release() const {

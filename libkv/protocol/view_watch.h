@@ -14,6 +14,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "libkv/base/time.h"
 #include "libkv/protocol/gossip_actions.h"
@@ -47,6 +48,7 @@ class ViewWatch {
   /// Told with the next Watch.
   void note_full_disk(bool is_full) { disk_is_full_ = is_full; }
   void note_displaced(bool is_displaced) { is_displaced_ = is_displaced; }
+  void note_slow_peers(msg::Members members) { slow_peers_ = std::move(members); }
 
   const View& view() const { return view_; }
   /// kv-gossip has not answered for so long: the view may be old.
@@ -62,6 +64,7 @@ class ViewWatch {
   Instant next_watch_;
   bool disk_is_full_ = false;
   bool is_displaced_ = false;
+  msg::Members slow_peers_;
   Instant told_at_;
 };
 
@@ -97,6 +100,8 @@ class WatchBoard {
   Instant next_wake() const;
   /// Bits by DaemonKind, and kNodeIsFull.
   uint8_t daemons_up() const;
+  /// Returns the members that the own coordinator reports as slow.
+  msg::Members slow_peers() const;
   /// Returns the release of the member's oldest daemon. A silent one counts, as it may be paused.
   Release release() const;
 
@@ -105,6 +110,7 @@ class WatchBoard {
     DaemonKind daemon = DaemonKind::node;
     bool is_own = false;
     bool disk_is_full = false;
+    msg::Members slow_peers;
     msg::TimeSource time_source = msg::TimeSource::host;  ///< As it was told last.
     Duration sent_at{};
     Instant seen_at;

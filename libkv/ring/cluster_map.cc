@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/assert.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv {
 
@@ -19,6 +20,16 @@ auto find_by_id(const Container& container, Id id) -> decltype(&container.front(
 
 bool share_host(const Labels& a, const Labels& b) {
   return !a.host.empty() && a.host == b.host && a.dc == b.dc;
+}
+
+std::string counts_text(const std::vector<DataCentreCount>& counts) {
+  std::string text;
+  for (const DataCentreCount& count : counts)
+    text.append(text.empty() ? "" : ",")
+        .append(count.dc)
+        .append("=")
+        .append(std::to_string(count.copies));
+  return text;
 }
 
 const char* to_string(DaemonKind kind) {
@@ -69,6 +80,20 @@ uint64_t key_fingerprint(const std::string& key) {
 
 bool ClusterMap::has_revoked(const std::string& key) const {
   return std::ranges::count(revoked_keys, key_fingerprint(key)) > 0;
+}
+
+Release ClusterMap::release_needed() const {
+  const auto drops_a_slot = [](const PartitionRow& row) {
+    return std::ranges::any_of(row.slots, &Slot::is_dropping);
+  };
+  const auto is_new = [&drops_a_slot](const Placement& placement) {
+    return placement.is_falling() || placement.final_n() > limits::copies_max_of_release_6 ||
+           (placement.target_n != 0 && std::ranges::any_of(placement.table, drops_a_slot));
+  };
+  const bool has_monitors =
+      std::ranges::count(clients, ClientRole::monitor, &ClientAccess::role) > 0;
+  return has_monitors || std::ranges::any_of(placements, is_new) ? Release{7}
+                                                                 : kOldestServedRelease;
 }
 
 const ClientAccess* ClusterMap::client(const std::string& key) const {

@@ -63,12 +63,24 @@ struct MemberInfo {
 };
 
 /// On disk and on the wire: never change.
-enum class SlotStage : uint8_t { stable = 0, write_both = 1, read_new = 2 };
+enum class SlotStage : uint8_t {
+  stable = 0,
+  // The slot moves to its successor (ring_moves.h).
+  write_both = 1,
+  read_new = 2,
+  // The slot is being dropped (lower_copies.h).
+  drop_syncing = 3,
+  drop_unread = 4,
+  drop_undone = 5,
+};
 
 struct Slot {
   MemberNumber owner = 0;
   MemberNumber successor = 0;  ///< 0 unless the slot moves.
   SlotStage stage = SlotStage::stable;
+
+  bool is_stable() const { return stage == SlotStage::stable; }
+  bool is_dropping() const { return stage >= SlotStage::drop_syncing; }
   friend bool operator==(const Slot&, const Slot&) = default;
 };
 
@@ -96,6 +108,9 @@ struct DataCentreCount {
   friend bool operator==(const DataCentreCount&, const DataCentreCount&) = default;
 };
 
+/// Returns `dc1=2,dc2=1`, as --placement takes it.
+std::string counts_text(const std::vector<DataCentreCount>& counts);
+
 struct Placement {
   PlacementId id = 0;
   uint8_t n = 3;
@@ -103,12 +118,14 @@ struct Placement {
   std::vector<PartitionRow> table;      ///< Q rows, by partition.
   /// N was raised: a member has two slots of a row until a move hands one to a new member.
   bool grows = false;
-  /// While N rises: the N that the admin has asked for (raise_copies.h). Else 0.
+  /// While N changes: the N that the admin has asked for (raise_copies.h, lower_copies.h). Else 0.
   uint8_t target_n = 0;
-  /// While N rises: the counts for that N, if it has any. `counts` are those of the present step.
+  /// While N changes: the counts for that N, if it has any. `counts` are those of the present step
+  /// of a raise, and are empty while N falls.
   std::vector<DataCentreCount> target_counts = {};
 
   uint8_t final_n() const { return target_n != 0 ? target_n : n; }
+  bool is_falling() const { return final_n() < n; }
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
@@ -169,12 +186,9 @@ struct ClusterMap {
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
   bool has_revoked(const std::string& key) const;
-  bool has_monitors() const {
-    return std::ranges::count(clients, ClientRole::monitor, &ClientAccess::role) > 0;
-  }
   /// Returns the oldest release that can read this map. `release` does not fall below it, and older
   /// members cannot join, and are ignored.
-  Release release_needed() const { return has_monitors() ? Release{7} : kOldestServedRelease; }
+  Release release_needed() const;
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }
@@ -193,5 +207,8 @@ using MapPointer = std::shared_ptr<const ClusterMap>;
 /// a row on one member (but while the placement grows) or one host; no fallback that is a slot;
 /// voters 1…7 and members; keyspaces' R and W within N. The error names the first breach.
 Status check(const ClusterMap& map);
+
+/// Returns the error for a change that members of a release before `needed` would misread.
+Status refusal_without_release(Release needed);
 
 }  // namespace kv

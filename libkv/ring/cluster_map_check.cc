@@ -75,7 +75,7 @@ std::vector<MemberNumber> holders(const Slot& slot) {
 }
 
 Status check_slot(const ClusterMap& map, const Slot& slot) {
-  const bool moves = slot.stage != SlotStage::stable;
+  const bool moves = !slot.is_stable() && !slot.is_dropping();
   if (moves != (slot.successor != 0)) return breach("a slot's successor contradicts its stage");
   if (slot.owner == slot.successor) return breach("a slot's successor is its owner");
   for (const MemberNumber number : holders(slot)) {
@@ -148,6 +148,10 @@ Status check_row(const ClusterMap& map, const Placement& placement, const Partit
   if (row.slots.size() != placement.n) {
     return breach(std::to_string(row.slots.size()) + " slots, not " + std::to_string(placement.n));
   }
+  const bool may_drop = placement.target_n != 0 && placement.n > 1;
+  if (std::ranges::any_of(row.slots, &Slot::is_dropping) &&
+      (!may_drop || std::ranges::count_if(row.slots, &Slot::is_stable) != placement.n - 1))
+    return breach("a slot is being dropped beside another change, or without a change of N");
   if (row.changed > map.epoch) return breach("changed at a later epoch than the map's");
   if (row.floor > row.round) return breach("a purge is over that has not begun");
   if (row.ap_floor && *row.ap_floor >= row.floor) return breach("ap_floor is not below the floor");
@@ -159,11 +163,11 @@ Status check_placement(const ClusterMap& map, const Placement& placement) {
   if (placement.n < 1 || placement.n > limits::copies_max) {
     return breach("N is " + std::to_string(placement.n));
   }
-  if (placement.final_n() < placement.n || placement.final_n() > limits::copies_max) {
+  if (placement.final_n() > limits::copies_max) {
     return breach("N is to rise to " + std::to_string(placement.target_n));
   }
   KV_TRY(check_counts(placement));
-  if (placement.target_n != 0) KV_TRY(check_counts(after_raise(placement)));
+  if (placement.target_n != 0) KV_TRY(check_counts(final_placement(placement)));
   if (placement.table.size() != map.partitions()) {
     return breach(std::to_string(placement.table.size()) + " partitions, not " +
                   std::to_string(map.partitions()));
@@ -215,11 +219,6 @@ Status check_clients(const ClusterMap& map) {
     names.push_back(client.name);
     keys.push_back(client.key);
   }
-  if (map.has_monitors() && map.release < map.release_needed())
-    return fail(
-        ErrorKind::invalid,
-        "the role monitor needs release 0.7 on all members: upgrade those that kv-status "
-        "shows with an older one, start those that are down, and retry after a few seconds");
   if (has_duplicate(names)) return breach("two clients of one name");
   if (has_duplicate(keys)) return breach("two clients of one key");
   return {};
@@ -244,6 +243,14 @@ Status check_unique(const ClusterMap& map) {
 
 }  // namespace
 
+Status refusal_without_release(Release needed) {
+  return fail(ErrorKind::invalid,
+              "this change needs release " + release_text(needed) +
+                  " on all members: upgrade those that kv-status shows with an older one, start "
+                  "those that are down, and retry after a few seconds",
+              ErrorCode::old_release);
+}
+
 Status check(const ClusterMap& map) {
   if (map.cluster.is_none()) return breach("no cluster id");
   if (map.epoch == 0) return breach("epoch 0");
@@ -257,6 +264,9 @@ Status check(const ClusterMap& map) {
   KV_TRY(check_clients(map));
   for (const Placement& placement : map.placements) KV_TRY(check_placement(map, placement));
   for (const Keyspace& keyspace : map.keyspaces) KV_TRY(check_keyspace(map, keyspace));
+  if (const Release needed = map.release_needed();
+      needed > kOldestServedRelease && map.release < needed)
+    return refusal_without_release(needed);
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include "libkv/ring/lower_copies.h"
 #include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
+#include "libkv/ring/quorum_rule.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/shortage.h"
 #include "libkv/ring/slot_members.h"
@@ -114,19 +115,22 @@ uint64_t majority_of_copies(uint64_t n) {
 Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement,
                     const ClusterMap& map) {
   if (change.n.value_or(n) != n)
-    return refusal("the data centres' copies are " + std::to_string(n) +
-                   ", not N=" + std::to_string(*change.n));
+    return refusal("the placement adds up to " + std::to_string(n) +
+                   ", not to N=" + std::to_string(*change.n) + ": leave out --n");
   if (n < 1 || n > limits::copies_max)
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
-  if (n != placement.final_n() && change.counts.empty() && !after_raise(placement).counts.empty())
+  if (n != placement.final_n() && !change.sets_counts() &&
+      !final_placement(placement).counts.empty())
     return refusal(
         "the keyspace's replicas are counted by data centre: change them with --placement");
-  // A raise that lacks hosts never ends by itself.
-  if (n < placement.n && (placement.target_n != 0 || placement.grows) &&
-      (shortages(after_raise(placement), map.active_members()).empty() ||
-       KV_PLANTED(raise_cannot_be_given_up)))
-    return refusal("N is rising, and is " + std::to_string(placement.n) +
-                   " by now: it cannot fall until that has ended");
+  // 0.6.0 would move a replica out of its data centre without the comparison of row_sync.h.
+  const auto must_shed = [&](const PartitionRow& row) {
+    return std::ranges::any_of(
+        row.slots, [&](const Slot& slot) { return exceeds_count(map, row, slot, change.counts); });
+  };
+  const bool may_shed = change.counts.empty() ? change.sets_counts() && !placement.counts.empty()
+                                              : std::ranges::any_of(placement.table, must_shed);
+  if (map.release < 7 && may_shed) return refusal_without_release(7);
   return {};
 }
 
@@ -163,19 +167,35 @@ Status set_replicas(const std::optional<uint64_t>& r, const std::optional<uint64
 }
 
 /// Sets the target R and W for another N. A majority stays one, and R + W stays above N.
-void follow_copies(uint64_t before, uint64_t n, Keyspace* keyspace) {
+/// A lowering that is cancelled leaves R and W as they are.
+void follow_copies(const Placement& placement, uint64_t n, Keyspace* keyspace) {
+  const bool ends_lowering = placement.is_falling() && n >= placement.n;
+  if (ends_lowering) keyspace->target_r = keyspace->target_w = 0;
+  const uint64_t before = ends_lowering ? placement.n : placement.final_n();
   const auto follow = [&](uint64_t replicas) {
     return replicas == majority_of_copies(before) ? majority_of_copies(n) : std::min(replicas, n);
   };
   const bool overlapped = uint64_t{keyspace->final_r()} + keyspace->final_w() > before;
-  const uint64_t r = follow(keyspace->final_r());
-  uint64_t w = follow(keyspace->final_w());
-  if (overlapped) w = std::max(w, n + 1 - r);
-  keyspace->target_r = static_cast<uint8_t>(r);
-  keyspace->target_w = static_cast<uint8_t>(w);
+  uint64_t r = follow(keyspace->final_r()), w = follow(keyspace->final_w());
+  uint64_t step_r = keyspace->r, step_w = keyspace->w;  // After the last step down, if any.
+  for (uint64_t present = placement.n; present > n; --present) {
+    step_r = quorum_with_one_fewer(step_r, present);
+    step_w = quorum_with_one_fewer(step_w, present);
+  }
+  if (overlapped) {
+    // A later raise relies on W, so it must not overstate how many replicas the present writes
+    // have.
+    const uint64_t added = n - std::min<uint64_t>(n, placement.n);
+    w = std::min(std::max(w, n + 1 - r), step_w + added);
+    r = std::max(r, n + 1 - w);
+  }
+  // The targets of an earlier change may not overlap with the quorums of the steps.
+  const bool are_apart = overlapped && n <= placement.n && std::min(r + step_w, step_r + w) <= n;
+  keyspace->target_r = static_cast<uint8_t>(are_apart ? step_r : r);
+  keyspace->target_w = static_cast<uint8_t>(are_apart ? step_w : w);
 }
 
-/// Changes R and W while N rises, or together with N. They count in full after the last step.
+/// Changes R and W while N changes, or together with N. They count in full after the last step.
 Status set_target_replicas(const KeyspaceChange& change, const Placement& placement, uint64_t n,
                            Keyspace* keyspace) {
   Keyspace wanted = *keyspace;
@@ -191,31 +211,9 @@ Status set_target_replicas(const KeyspaceChange& change, const Placement& placem
   return {};
 }
 
-/// Raises the target R and W for `n` slots so that they meet the present quorums. If `is_doubled`,
-/// those may count one member twice, and so consist of one member fewer than they have slots.
-void meet_present_quorums(int n, bool is_doubled, Keyspace* keyspace) {
-  const auto meeting = [n, is_doubled](int quorum) {
-    return static_cast<uint8_t>(std::clamp(n + (is_doubled ? 2 : 1) - quorum, 1, n));
-  };
-  keyspace->target_r = std::max(keyspace->target_r, meeting(keyspace->w));
-  keyspace->target_w = std::max(keyspace->target_w, meeting(keyspace->r));
-}
-
-/// Lowers N, or changes the counts at the present N. R and W follow at once.
-Status change_copies_now(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
-                         ClusterMap* map) {
+/// Changes the counts at the present N. The replicas then move as after a change of members.
+Status change_counts(PlacementId id, const std::vector<DataCentreCount>& counts, ClusterMap* map) {
   Placement& placement = *std::ranges::find(map->placements, id, &Placement::id);
-  const uint8_t present = placement.n, before = placement.final_n();
-  const bool is_doubled = placement.grows, rises = is_doubled || placement.target_n != 0;
-  if (n < present) KV_TRY(lower_copies(id, n, counts, map));
-  for (Keyspace& keyspace : map->keyspaces) {
-    if (keyspace.placement != id || n == present) continue;
-    follow_copies(before, n, &keyspace);
-    if (rises && keyspace.r + keyspace.w > present) meet_present_quorums(n, is_doubled, &keyspace);
-    keyspace.r = std::exchange(keyspace.target_r, 0);
-    keyspace.w = std::exchange(keyspace.target_w, 0);
-  }
-  if (counts.empty()) return {};
   placement.counts = counts;
   KV_TRY(compute_table(placement, map->partition_bits, map->active_members(), placement.table,
                        limits::fallbacks_default));
@@ -242,13 +240,20 @@ KeyspaceId new_keyspace_id(const ClusterMap& map) {
 }
 
 /// A placement outlives its keyspaces, and must not keep members from going. Where too few stay for
-/// an unused one, it keeps a single slot of each row.
+/// an unused one, or the previous release could not read it, it keeps a single slot of each row.
 void narrow_unused_placements(ClusterMap* map) {
   for (Placement& placement : map->placements) {
     if (is_used(*map, placement)) continue;
     placement.target_n = 0;
     placement.target_counts.clear();
-    if (compute_table(placement, map->partition_bits, map->active_members(), placement.table,
+    for (PartitionRow& row : placement.table) {
+      const auto dropping = std::ranges::find_if(row.slots, &Slot::is_dropping);
+      if (dropping == row.slots.end()) continue;
+      dropping->stage = SlotStage::stable;
+      row.changed = map->epoch;
+    }
+    if (placement.n <= limits::copies_max_of_release_6 &&
+        compute_table(placement, map->partition_bits, map->active_members(), placement.table,
                       limits::fallbacks_default))
       continue;
     placement.n = 1;
@@ -276,8 +281,8 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
   uint64_t counted = 0;
   for (const DataCentreCount& count : wanted.counts) counted += count.copies;
   if (!wanted.counts.empty() && wanted.n.value_or(counted) != counted)
-    return refusal("the data centres' copies are " + std::to_string(counted) +
-                   ", not N=" + std::to_string(*wanted.n));
+    return refusal("the placement adds up to " + std::to_string(counted) +
+                   ", not to N=" + std::to_string(*wanted.n) + ": leave out --n");
   const uint64_t usual = std::min<uint64_t>(3, static_cast<uint64_t>(active));
   const uint64_t n = wanted.n.value_or(wanted.counts.empty() ? usual : counted);
   if (n < 1 || n > limits::copies_max)
@@ -338,15 +343,17 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   const uint64_t before = placement.final_n();
   const uint64_t n = change.copies(before);
   KV_TRY(check_copies(change, n, placement, map));
-  if (n < placement.n || (n == before && placement.target_n == 0)) {
-    KV_TRY(change_copies_now(placement.id, static_cast<uint8_t>(n), change.counts, &next));
+  if (n == before && placement.target_n == 0) {
+    if (change.sets_counts()) KV_TRY(change_counts(placement.id, change.counts, &next));
     KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
   } else {
     for (Keyspace& sharing : next.keyspaces)
-      if (sharing.placement == placement.id && n != before) follow_copies(before, n, &sharing);
+      if (sharing.placement == placement.id && n != before) follow_copies(placement, n, &sharing);
     KV_TRY(set_target_replicas(change, placement, n, &*keyspace));
-    if (n != before || !change.counts.empty())
-      KV_TRY(begin_raise(placement.id, static_cast<uint8_t>(n), &next, change.counts));
+    const auto target = static_cast<uint8_t>(n);
+    if (n != before || change.sets_counts())
+      KV_TRY(n < placement.n ? begin_lowering(placement.id, target, change.counts, &next)
+                             : begin_raise(placement.id, target, &next, change.counts));
   }
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->strict = change.strict.value_or(keyspace->strict);

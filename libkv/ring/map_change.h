@@ -45,9 +45,8 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
 Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wanted);
 
 /// A setting that is left out stays as it is. N and the counts change for all keyspaces that share
-/// the table: R and W that were a majority stay one, and R + W above N stays above it. New copies
-/// are made one after the other (raise_copies.h). N falls only by dead members' copies
-/// (lower_copies.h).
+/// the table: R and W that were a majority stay one, and R + W above N stays above it. N changes
+/// by one replica at a time (raise_copies.h, lower_copies.h).
 struct KeyspaceChange {
   std::optional<uint64_t> n = {};
   std::optional<uint64_t> r = {}, w = {};  ///< Numbers, or those of a Quorum.
@@ -58,15 +57,17 @@ struct KeyspaceChange {
   std::optional<bool> is_read_only = {}, is_protected = {};
   std::optional<uint64_t> bytes_max = {};  ///< Zero removes the limit.
   bool needs_transactions = false;         ///< It is an error unless the kind is cp.
+  bool removes_counts = false;             ///< The labels alone decide where the copies are.
+  bool sets_counts() const { return !counts.empty() || removes_counts; }
   bool is_empty() const {
-    return !n && !r && !w && !strict && !ttl && counts.empty() && !is_read_only && !is_protected &&
+    return !n && !r && !w && !strict && !ttl && !sets_counts() && !is_read_only && !is_protected &&
            !needs_transactions && !bytes_max;
   }
   /// Returns the N that it asks for, or `present`.
   uint64_t copies(uint64_t present) const;
 };
-/// Errors: invalid (there is no such keyspace; R or W above N, or of a linearizable one; a lower N
-/// without dead members, or one above the hosts).
+/// Errors: invalid (there is no such keyspace; R or W above N, or of a linearizable one; an N above
+/// the hosts).
 Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
                                          const KeyspaceChange& change);
 /// Its data leaves the disks of all members. Errors: invalid (there is no such keyspace; a client

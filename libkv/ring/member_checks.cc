@@ -38,18 +38,22 @@ std::string keyspaces_in(const ClusterMap& map, const std::set<PartitionKey>& pa
   return names;
 }
 
-Status check_last_copies(const ClusterMap& map, MemberNumber member,
-                         const std::set<PartitionKey>& given_up) {
+std::string partitions_of_keyspaces(const ClusterMap& map, const std::set<PartitionKey>& keys) {
+  std::set<PartitionId> partitions;
+  for (const PartitionKey& key : keys) partitions.insert(key.partition);
+  return std::to_string(partitions.size()) + " partitions of keyspace " + keyspaces_in(map, keys);
+}
+
+Status check_given_up(const ClusterMap& map, MemberNumber member, std::set<PartitionKey> at_stake,
+                      const std::set<PartitionKey>& given_up) {
+  if (std::ranges::includes(given_up, at_stake)) return {};
+  at_stake.insert(given_up.begin(), given_up.end());
   const std::string number = std::to_string(member);
-  std::set<PartitionKey> last = last_copies_at(map, member);
-  std::erase_if(last, [&given_up](const PartitionKey& key) { return given_up.contains(key); });
-  if (!last.empty())
-    return fail(ErrorKind::invalid, "only member " + number + " has some of the keys in " +
-                                        keyspaces_in(map, last) +
-                                        ": start it again, or give them up with --last-copies; "
-                                        "while it runs, kv-member remove " +
-                                        number + " moves them");
-  return {};
+  return fail(ErrorKind::invalid,
+              "member " + number + " may have the last copy of some keys in " +
+                  partitions_of_keyspaces(map, at_stake) +
+                  ": start it again, wait with kv-wait --settled, and run kv-member remove " +
+                  number + "; or give those keys up with --last-copies");
 }
 
 std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) {
@@ -73,7 +77,7 @@ std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) 
 
 Status check_as_planned(const ClusterMap& map, MemberNumber member, const DeadPlan& plan) {
   if (KV_PLANTED(check_before_the_question)) return {};
-  KV_TRY(check_last_copies(map, member, plan.given_up));
+  KV_TRY(check_given_up(map, member, last_copies_at(map, member), plan.given_up));
   std::set<PartitionKey> more = puts_at_risk(map, member);
   std::erase_if(more, [&plan](const PartitionKey& key) { return plan.at_risk.contains(key); });
   if (!more.empty())

@@ -16,10 +16,13 @@ std::set<PartitionKey> last_copies_at(const ClusterMap& map, MemberNumber member
 /// Returns the names of the keyspaces that use these partitions, separated by commas.
 std::string keyspaces_in(const ClusterMap& map, const std::set<PartitionKey>& partitions);
 
-/// Refuses to give up a member that has the last copy of a partition. `given_up`: the partitions
-/// whose loss the admin has agreed to. Errors: invalid.
-Status check_last_copies(const ClusterMap& map, MemberNumber member,
-                         const std::set<PartitionKey>& given_up);
+/// Returns a text such as `3 partitions of keyspace carts, users`.
+std::string partitions_of_keyspaces(const ClusterMap& map, const std::set<PartitionKey>& keys);
+
+/// Refuses to give up a member that may have the last copy of keys in `at_stake`, unless the admin
+/// has agreed to their loss in `given_up`. Errors: invalid.
+Status check_given_up(const ClusterMap& map, MemberNumber member, std::set<PartitionKey> at_stake,
+                      const std::set<PartitionKey>& given_up);
 
 /// Returns the partitions in which, with this member, as many copies are dead as acknowledge a put.
 /// The latest puts there may be at dead members alone. Keyspaces with W = 1 are left out: they run

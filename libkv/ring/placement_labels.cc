@@ -28,13 +28,15 @@ Result<PlacementLabels> PlacementLabels::make(const Placement& placement,
   labels.copies_ = placement.n;
   KV_TRY(labels.collect(members));
   if (placement.n == 0) return fail(ErrorKind::invalid, "placement: no copies asked for");
-  if (labels.size() < placement.n || labels.groups(host).size() < placement.n) {
-    return fail(ErrorKind::invalid, "placement: " + std::to_string(placement.n) +
-                                        " copies need as many members on hosts of their own; " +
+  const std::string needs = "N=" + std::to_string(placement.n) + " needs as many ";
+  if (labels.size() < placement.n)
+    return fail(ErrorKind::invalid, needs + "members, but only " + std::to_string(labels.size()) +
+                                        " can hold replicas: add members, or use a lower N");
+  if (labels.groups(host).size() < placement.n)
+    return fail(ErrorKind::invalid, needs + "hosts, but there are " +
                                         std::to_string(labels.size()) + " members on " +
                                         std::to_string(labels.groups(host).size()) +
-                                        " hosts may own (labels.host in their kv.toml)");
-  }
+                                        " hosts: add hosts, or correct labels.host in kv.toml");
   KV_TRY(labels.set_bounds(placement));
   return labels;
 }
@@ -104,7 +106,8 @@ Status PlacementLabels::set_counted_bounds(const Placement& placement) {
     const auto found = std::find_if(
         groups_[dc].begin(), groups_[dc].end(),
         [&](const Group& group) { return members_[group.first]->labels.dc == count.dc; });
-    if (found == groups_[dc].end()) return refuse("no member may own in data centre " + count.dc);
+    if (found == groups_[dc].end())
+      return refuse("data centre " + count.dc + " has no active member");
     if (found->upper != 0) return refuse("data centre " + count.dc + " is counted twice");
     const auto index = static_cast<Index>(found - groups_[dc].begin());
     const auto hosts =

@@ -108,8 +108,35 @@ std::string rounded(double value) {
   return text;
 }
 
-// Where bounds keep members from their proportion of the weight: how many, and who is furthest off.
-std::optional<std::string> weight_warning(const PlacementLabels& labels,
+// Returns true if the members would get about these slots without their racks and hosts, and,
+// unless `placement` has counts, without their data centres.
+bool has_slots_without_labels(const Placement& placement, const PlacementLabels& labels,
+                              const std::vector<uint32_t>& slots, uint32_t partitions) {
+  std::vector<MemberInfo> members;
+  for (Index i = 0; i < labels.size(); ++i) {
+    MemberInfo& member = members.emplace_back(labels.member(i));
+    member.number = static_cast<MemberNumber>(i + 1);  // This keeps their order.
+    member.labels = {placement.counts.empty() ? "" : member.labels.dc, "", ""};
+  }
+  const Result<PlacementLabels> plain = PlacementLabels::make(placement, members);
+  const auto is_close = [](uint32_t a, uint32_t b) { return a <= b + 1 && b <= a + 1; };
+  return plain && std::ranges::equal(slot_shares(*plain, partitions, slots), slots, is_close);
+}
+
+std::string cause_of_imbalance(const Placement& placement, const PlacementLabels& labels,
+                               const std::vector<uint32_t>& slots, uint32_t partitions) {
+  Placement uncounted;
+  uncounted.n = placement.n;
+  if (has_slots_without_labels(uncounted, labels, slots, partitions))
+    return "with N=" + std::to_string(placement.n) +
+           ", no member can have more than one replica of each partition";
+  if (has_slots_without_labels(placement, labels, slots, partitions))
+    return "the placement " + counts_text(placement.counts) + " sets each data centre's share";
+  return "the labels keep the replicas of a partition apart";
+}
+
+// Where bounds keep members from their proportion of the weight: why, and who is furthest off.
+std::optional<std::string> weight_warning(const Placement& placement, const PlacementLabels& labels,
                                           const std::vector<uint32_t>& slots, uint32_t partitions) {
   double weight = 0;
   for (Index i = 0; i < labels.size(); ++i) weight += labels.member(i).weight;
@@ -127,10 +154,10 @@ std::optional<std::string> weight_warning(const PlacementLabels& labels,
     worst_by = by;
   }
   if (off == 0) return std::nullopt;
-  return "slots in proportion to weight: the labels keep " + std::to_string(off) + " of " +
-         std::to_string(labels.size()) + " members from it; member " +
+  return cause_of_imbalance(placement, labels, slots, partitions) + ", so " + std::to_string(off) +
+         " of " + std::to_string(labels.size()) + " members differ from their weight: member " +
          std::to_string(labels.member(worst).number) + " has " + std::to_string(slots[worst]) +
-         " slots instead of " + rounded(ideal(worst));
+         " replicas instead of " + rounded(ideal(worst));
 }
 
 // By how many slots the table misses the shares that the bounds would allow.
@@ -203,7 +230,8 @@ Result<PlacementPlan> compute_table(const Placement& placement, uint8_t partitio
   PlacementPlan plan;
   plan.slots_moved = count_moved(rows, before);
   const std::vector<uint32_t> slots = count_slots(rows, labels.size());
-  for (auto& warning : {weight_warning(labels, slots, partitions), share_warning(slots, shares)}) {
+  for (auto& warning :
+       {weight_warning(placement, labels, slots, partitions), share_warning(slots, shares)}) {
     if (warning) plan.warnings.push_back(*warning);
   }
   plan.table = to_table(

@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <optional>
 #include <span>
+#include <string>
 
 #include "libkv/base/inline_vector.h"
 #include "libkv/base/limits.h"
@@ -18,8 +19,8 @@ namespace kv {
 /// A rule needs a number of a key's slots, or of those in each data centre that counts.
 class QuorumRule {
  public:
-  using Slots = uint8_t;  ///< A bit for each.
-  static_assert(limits::copies_max <= 8);
+  using Slots = uint16_t;  ///< A bit for each.
+  static_assert(limits::copies_max <= 16);
   struct Part {
     Slots slots = 0;
     uint8_t needed = 0;
@@ -32,6 +33,7 @@ class QuorumRule {
   QuorumRule(size_t n, size_t needed) {
     add({static_cast<Slots>((1U << n) - 1), static_cast<uint8_t>(needed)});
   }
+  explicit QuorumRule(Part part) { add(part); }
   void add(Part part) { parts_.push_back(part); }
 
   std::span<const Part> parts() const { return {parts_.begin(), parts_.end()}; }
@@ -66,6 +68,21 @@ class QuorumRule {
   InlineVector<Part, 2> parts_;
 };
 
+enum class Access : uint8_t { read, write };
+
+/// Returns the R or W that follows `needed` when one of `n` replicas is dropped. A majority stays
+/// a majority. Two quorums that overlap before the step also overlap after it.
+constexpr size_t quorum_with_one_fewer(size_t needed, size_t n) {
+  return std::min(needed == n / 2 + 1 ? (n - 1) / 2 + 1 : needed, n - 1);
+}
+
+/// Returns the rule for `needed` of all slots. `quorum` is what the request has named: a number
+/// keeps its value when a slot is dropped, if enough slots stay.
+QuorumRule rule_by_number(Quorum quorum, size_t needed, Access access, std::span<const Slot> slots);
+
+/// Returns the slots that decide on a linearizable key.
+QuorumRule::Part register_quorum(std::span<const Slot> slots);
+
 /// Where a member is, as a coordinator sees it.
 struct MemberPlace {
   uint32_t dc = 0;  ///< It is equal for the members of one data centre.
@@ -73,22 +90,14 @@ struct MemberPlace {
 };
 
 /// Returns the rule for Quorum::local or Quorum::each, or nothing if no slot counts. `place_of` is
-/// called for the slots' readers.
-template <typename PlaceOf>
-std::optional<QuorumRule> rule_by_dc(Quorum quorum, std::span<const Slot> slots, PlaceOf place_of) {
-  std::map<uint32_t, QuorumRule::Part> by_dc;
-  for (size_t i = 0; i < slots.size(); ++i) {
-    const MemberPlace reader = place_of(reader_of(slots[i]));
-    if (quorum != Quorum::local || reader.is_near)
-      by_dc[reader.dc].slots |= static_cast<QuorumRule::Slots>(1U << i);
-  }
-  if (by_dc.empty()) return std::nullopt;
-  QuorumRule rule;
-  for (auto& [dc, part] : by_dc) {
-    part.needed = static_cast<uint8_t>(std::popcount(part.slots) / 2 + 1);
-    rule.add(part);
-  }
-  return rule;
-}
+/// called for the slots' owners and successors.
+std::optional<QuorumRule> rule_by_dc(Quorum quorum, Access access, std::span<const Slot> slots,
+                                     const std::function<MemberPlace(MemberNumber)>& place_of);
+
+/// Returns the rule that a coordinator in data centre `dc` applies if a request names no quorum, or
+/// nothing if it refuses such requests.
+std::optional<QuorumRule> default_rule(const ClusterMap& map, const Keyspace& keyspace,
+                                       Access access, std::span<const Slot> slots,
+                                       const std::string& dc);
 
 }  // namespace kv

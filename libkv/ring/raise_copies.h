@@ -24,14 +24,21 @@ Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map,
                    const std::vector<DataCentreCount>& counts = {});
 
 /// Returns the placement with the N and the counts that it will have. Its table stays as it is.
-Placement after_raise(Placement placement);
+Placement final_placement(Placement placement);
+
+/// Gives the placement its target counts, and its keyspaces their target R and W. REQUIRES: N has
+/// reached its target.
+void end_change_of_n(Placement* placement, ClusterMap* map);
+
+/// Returns the counts of a placement, or those of its first row if it has none.
+std::vector<DataCentreCount> present_counts(const ClusterMap& map, const Placement& placement);
 
 /// Returns counts that add up to `n`, stay within `target`, and keep as many of `present` as they
 /// can. Empty if `target` is. REQUIRES: `present` adds up to at most `n`, and `target` to at least.
 std::vector<DataCentreCount> counts_towards(const std::vector<DataCentreCount>& present,
                                             const std::vector<DataCentreCount>& target, uint8_t n);
 
-/// True if the placement has a target, and the moves of the last step have ended.
+/// True if the placement has a target of at least N, and the moves of the last step have ended.
 bool is_ready_for_step(const ClusterMap& map, const Placement& placement);
 
 /// Adds one slot to each row, or ends the raise if N has reached its target. Returns false, and

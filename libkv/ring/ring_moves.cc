@@ -5,9 +5,11 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/ring/lower_copies.h"
 #include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
 #include "libkv/ring/raise_copies.h"
+#include "libkv/ring/row_sync.h"
 #include "libkv/ring/shortage.h"
 #include "libkv/ring/slot_members.h"
 #include "libkv/ring/voters.h"
@@ -26,8 +28,7 @@ bool has_slots_to_give(const PartitionRow& row) {
 }
 
 bool moves(const PartitionRow& row) {
-  return std::any_of(row.slots.begin(), row.slots.end(),
-                     [](const Slot& slot) { return slot.successor != 0; });
+  return !std::ranges::all_of(row.slots, &Slot::is_stable);
 }
 
 /// The slot moves, and its owner, who is still read, is to have it again.
@@ -99,7 +100,9 @@ class Steps final : private NextRing {
         if (!row->leaving.empty()) let_go(key, row);
         if (moves(*row)) step(key, row);
       }
+      if (placement.target_n == 0) continue;
       raise(&placement);
+      lower(&placement);
     }
     follow_with_voters();
     let_members_go();
@@ -118,6 +121,19 @@ class Steps final : private NextRing {
       for (const Slot& slot : row.slots)
         if (!is_last && !holds_map(slot.owner)) return;
     if (take_raise_step(placement, &next_)) count(is_last ? "raises ended" : "raises of N by one");
+  }
+
+  void lower(Placement* placement) {
+    const Placement& before = *map_.placement(placement->id);
+    LoweringStep step = next_lowering_step(map_, before, words_);
+    waiting_ += step.waiting;
+    const bool drops = step.rows.front().size() < before.n;
+    for (PartitionId id = 0; id < before.table.size(); ++id) {
+      if (step.rows[id] == before.table[id].slots) continue;
+      count(drops ? "slots dropped" : "steps of lowering N");
+      change(&placement->table[id], std::move(step.rows[id]), placement->table[id].fallbacks);
+    }
+    if (drops) lower_by_one(placement, &next_);
   }
 
   void let_go(const PartitionKey& key, PartitionRow* row) {
@@ -150,9 +166,11 @@ class Steps final : private NextRing {
   }
 
   Slot next_of(const PartitionKey& key, const PartitionRow& row, const Slot& slot) {
-    const bool undone =
-        map_.is_dead(slot.successor) || (!is_active(slot.successor) && !map_.is_dead(slot.owner));
     const bool reads_new = slot.stage == SlotStage::read_new;
+    const bool is_cancelled_raise =
+        map_.placement(key.placement)->is_falling() && has_two_slots(row, slot.owner) && !reads_new;
+    const bool undone = map_.is_dead(slot.successor) || is_cancelled_raise ||
+                        (!is_active(slot.successor) && !map_.is_dead(slot.owner));
     if (undone && reads_new && !KV_PLANTED(undo_at_once)) {
       count("slots read at their owner again");
       return {slot.owner, slot.successor, SlotStage::write_both};
@@ -162,6 +180,7 @@ class Steps final : private NextRing {
       count("moves undone");
       return {slot.owner, 0, SlotStage::stable};
     }
+    if (slot_awaiting_sync(map_, row) != nullptr && !is_in_sync(map_, key, words_)) return slot;
     if (reads_new) {
       if (!may_cease(row, slot, slot.owner) || needs_owner(key, slot)) return slot;
       count("slots moved");
@@ -231,6 +250,7 @@ class TowardsPlan final : private NextRing {
   RingStep begin() {
     if (map_.moves_paused) return {};
     for (Placement& placement : next_.placements) {
+      if (placement.is_falling()) continue;
       const auto plan = compute_table_with_the_dead(map_, placement, owners_of(placement));
       // Too few are left to take over: it stays as it is until there are more.
       if (!plan) continue;
@@ -268,7 +288,7 @@ class TowardsPlan final : private NextRing {
       for (size_t index = 0; index < slots.size(); ++index)
         if (ready_.contains(slots[index].successor)) places.emplace_back(id, index);
     }
-    if (places.empty()) return places;
+    if (places.empty() || placement.is_falling()) return {};
     std::vector<PartitionRow> start = placement.table;
     for (bool is_first = true; !places.empty(); is_first = false) {
       const auto plan = compute_table(placement, map_.partition_bits, owners_of(placement), start,
@@ -414,7 +434,7 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
   for (const MemberInfo& member : map.members) plan.slots[member.number] = 0;
   for (const Placement& placement : map.placements) {
     KV_ASSIGN(const PlacementPlan table,
-              compute_table_with_the_dead(map, after_raise(placement), owners));
+              compute_table_with_the_dead(map, final_placement(placement), owners));
     plan.slots_moved += table.slots_moved;
     // The balance of a table with dead members means nothing.
     const std::string lack = shortage_text(map, placement);
@@ -436,7 +456,8 @@ MovesLeft moves_left(const ClusterMap& map) {
   MovesLeft left;
   for (const Placement& placement : map.placements) {
     for (const PartitionRow& row : placement.table) {
-      for (const Slot& slot : row.slots) left.slots += slot.successor != 0 ? 1 : 0;
+      for (const Slot& slot : row.slots)
+        left.slots += slot.successor != 0 || slot.is_dropping() ? 1 : 0;
       left.leaving += row.leaving.size();
     }
   }

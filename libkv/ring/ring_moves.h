@@ -7,6 +7,7 @@
 //                                       is read           handed on the hints that it holds
 //
 //   read_new    once the successor is level with the owner (a dead one: with all other slots)
+//               and, if it is in another data centre, the whole row is in sync (row_sync.h)
 //   stable      once the old owner holds a map by which nobody reads it: until then it is written
 //               (and not while the successor says that it has lost data)
 //
@@ -30,10 +31,12 @@ namespace kv {
 
 /// The answer of a member that holds the present map durably.
 struct MoveWord {
-  std::set<PartitionKey> filling;  ///< It is a successor there, and not level yet.
-  std::set<PartitionKey> hints;    ///< It leaves these, and still has hints.
+  /// Its replicas that a step waits for, and that are not in sync yet, or are not whole.
+  std::set<PartitionKey> filling;
+  std::set<PartitionKey> hints;  ///< It leaves these, and still has hints.
   /// Its copies with linearizable keys that had lost something: not level yet, and those that wait
-  /// for a change of their row to take part in rounds again.
+  /// for a change of their row to take part in rounds again. While N falls, `silent` has ap copies,
+  /// too.
   std::set<PartitionKey> silent, returning;
 };
 /// Members that did not answer are missing.
@@ -45,7 +48,7 @@ struct RingStep {
 };
 
 /// Takes the steps that are due of moves that have begun; lets members go that have nothing left,
-/// voters follow the members, and N rise by the next step (raise_copies.h).
+/// voters follow the members, and N change by the next step (raise_copies.h, lower_copies.h).
 RingStep take_steps(const ClusterMap& map, const MoveWords& words);
 
 /// Begins what leads to the table that the present members are to have (placement_table.h). Nobody
@@ -69,7 +72,7 @@ Result<MovePlan> plan_moves(const ClusterMap& map);
 
 /// Moves that have begun and are not over.
 struct MovesLeft {
-  size_t slots = 0;    ///< Copies that move.
+  size_t slots = 0;    ///< Copies that move, or are being dropped.
   size_t leaving = 0;  ///< Members that still have to hand on hints, in each row.
 };
 MovesLeft moves_left(const ClusterMap& map);

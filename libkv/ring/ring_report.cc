@@ -1,6 +1,10 @@
 #include "libkv/ring/ring_report.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "libkv/ring/member_checks.h"
+#include "libkv/ring/raise_copies.h"
 
 namespace kv {
 
@@ -21,6 +25,8 @@ Report report_of_placements(const std::vector<Placement>& placements) {
         Report shown = Report::object().set("owner", slot.owner);
         if (slot.successor != 0) shown.set("successor", slot.successor);
         if (slot.stage == SlotStage::read_new) shown.set("successor_is_read", true);
+        if (slot.is_dropping())
+          shown.set("dropping", true).set("is_read", slot.stage != SlotStage::drop_unread);
         slots.append(std::move(shown));
       }
       rows.append(Report::object()
@@ -36,6 +42,23 @@ Report report_of_placements(const std::vector<Placement>& placements) {
                       .set("rows", std::move(rows)));
   }
   return report;
+}
+
+std::string change_of_n_text(const ClusterMap& map, const Placement& placement) {
+  const std::string target = std::to_string(placement.target_n);
+  const std::string course = placement.is_falling()             ? ", and falls to " + target
+                             : placement.target_n > placement.n ? ", and rises to " + target
+                                                                : ", and its last step has begun";
+  const auto ready = std::ranges::count_if(placement.table, [&](const PartitionRow& row) {
+    if (placement.is_falling())
+      return std::ranges::count(row.slots, SlotStage::drop_unread, &Slot::stage) > 0;
+    return std::ranges::all_of(row.slots, [&row](const Slot& slot) {
+      return slot.is_stable() && !has_two_slots(row, slot.owner);
+    });
+  });
+  return "N of keyspace " + keyspaces_in(map, {{placement.id, 0}}) + " is " +
+         std::to_string(placement.n) + course + "; " + std::to_string(ready) + " of " +
+         std::to_string(placement.table.size()) + " partitions are ready for the next step";
 }
 
 }  // namespace kv

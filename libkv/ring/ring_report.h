@@ -2,6 +2,7 @@
 // and members that leave. Pure.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "libkv/model/report.h"
@@ -12,7 +13,8 @@ namespace kv {
 Report report_of_members(const std::vector<MemberNumber>& members);
 
 /// [{placement, n, rows: [{partition, slots: [{owner, successor}], fallbacks, leaving, changed}]}];
-/// a slot that does not move has no successor.
+/// a slot that does not move has no successor. One that is being dropped has `dropping` and
+/// `is_read`.
 Report report_of_placements(const std::vector<Placement>& placements);
 
 /// [{placement, partition}]
@@ -23,5 +25,9 @@ Report report_of_partitions(const Partitions& partitions) {
     list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
   return list;
 }
+
+/// Returns `N of keyspace carts is 5, and falls to 3; 40 of 64 partitions are ready for the next
+/// step`. REQUIRES: the placement has a target.
+std::string change_of_n_text(const ClusterMap& map, const Placement& placement);
 
 }  // namespace kv

@@ -43,10 +43,14 @@ std::vector<Shortage> shortages(const Placement& placement, const std::vector<Me
 }
 
 std::string shortage_text(const ClusterMap& map, const Placement& placement) {
+  const std::string names = keyspaces_in(map, {{placement.id, 0}});
+  const std::string subject =
+      std::ranges::count(map.keyspaces, placement.id, &Keyspace::placement) > 1
+          ? "keyspaces " + names + " need "
+          : "keyspace " + names + " needs ";
   std::string text;
-  for (const Shortage& shortage : shortages(after_raise(placement), map.active_members())) {
-    text +=
-        text.empty() ? "keyspace " + keyspaces_in(map, {{placement.id, 0}}) + " needs " : " and ";
+  for (const Shortage& shortage : shortages(final_placement(placement), map.active_members())) {
+    text += text.empty() ? subject : " and ";
     text += std::to_string(shortage.hosts) + (shortage.hosts == 1 ? " more host" : " more hosts");
     if (!shortage.dc.empty()) text += " in " + shortage.dc;
   }
@@ -74,9 +78,13 @@ Status check_no_shorter(const ClusterMap& map, const ClusterMap& next) {
   const std::vector<MemberInfo> before = map.active_members(), after = next.active_members();
   for (const Placement& present : next.placements) {
     if (!is_used(next, present)) continue;
-    const Placement placement = after_raise(present);
+    const Placement placement = final_placement(present);
     const size_t missing = hosts_missing(placement, after);
     if (missing > 0 && missing <= hosts_missing(placement, before)) continue;
+    if (missing > 0)
+      return fail(ErrorKind::invalid,
+                  "after this change, " + shortage_text(next, present) +
+                      ": first add members, or lower the replicas with kv-keyspace alter");
     KV_TRY(compute_table(placement, next.partition_bits, after, placement.table,
                          limits::fallbacks_default));
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "libkv/base/planted.h"
 #include "libkv/ring/cluster_map.h"
@@ -26,6 +27,7 @@ struct MemberLiveness {
   uint8_t daemons_up =
       0;                ///< Bit DaemonKind: its member says that this daemon runs; and the above.
   Release release = 0;  ///< Of its oldest daemon, as it was last heard.
+  std::vector<MemberNumber> slow_peers = {};  ///< Those that its coordinator reports as slow.
 
   bool is_up(DaemonKind kind) const {
     return liveness == Liveness::alive && (daemons_up & (1u << static_cast<int>(kind))) != 0;

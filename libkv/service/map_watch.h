@@ -27,6 +27,7 @@ class MapWatch {
   void on_tick(Instant now);
   Instant next_wake() const;
   void note_full_disk(bool is_full) { watch_.note_full_disk(is_full); }
+  void note_slow_peers(msg::Members members) { watch_.note_slow_peers(std::move(members)); }
   /// Somebody has a newer map: ask for it now rather than at the next interval.
   void want(Epoch epoch);
   /// The same if `peer` is a daemon that has this map.

@@ -139,7 +139,7 @@ auto AdmissionQueue::start(Flow& flow, const Demand& demand, Instant now) -> std
       settings_.cost_max - std::min(settings_.cost_max, std::max(cost_, held_bytes_));
   const bool fits = lane.cost + cost <= std::max(free, kReservedCost) ||
                     (lane.cost == 0 && free >= settings_.cost_max / 2);
-  if (!fits || !lane.limit.allows_more(now)) return std::nullopt;
+  if (!fits || !lane.limit.allows_more(now, demand.continues_run)) return std::nullopt;
   cost_ += cost;
   lane.cost += cost;
   ++flow.in_flight;

@@ -42,10 +42,11 @@ class AdmissionQueue {
     friend bool operator==(const Sender&, const Sender&) = default;
   };
   struct Demand {
-    size_t cost = 0;       ///< Without the reply.
-    size_t bytes = 0;      ///< The memory that it needs while it waits.
-    uint32_t values = 0;   ///< The number of values that the reply may have.
-    bool is_page = false;  ///< Its one value is a page of a scan.
+    size_t cost = 0;             ///< Without the reply.
+    size_t bytes = 0;            ///< The memory that it needs while it waits.
+    uint32_t values = 0;         ///< The number of values that the reply may have.
+    bool is_page = false;        ///< Its one value is a page of a scan.
+    bool continues_run = false;  ///< See LoadLimit::allows_more().
   };
   /// Stands for a request in flight. Each must be passed to end() once.
   struct Ticket {

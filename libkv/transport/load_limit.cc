@@ -22,7 +22,7 @@ Duration LoadLimit::target() const {
   return kQueueDelay + (base == Duration::max() ? Duration() : base + base / 2);
 }
 
-bool LoadLimit::allows_more(Instant now) {
+bool LoadLimit::allows_more(Instant now, bool continues_run) {
   if (now >= next_period_) {
     next_period_ = now + std::clamp(2 * target(), kPeriodMin, kPeriodMax);
     const size_t stalled = std::exchange(costs_.at(++period_ % 2), 0);
@@ -43,7 +43,7 @@ bool LoadLimit::allows_more(Instant now) {
     return false;
   }
   was_full_ = was_full_ || counted() >= window_;
-  return counted() < window_;
+  return counted() < (continues_run ? 2 * window_ : window_);
 }
 
 LoadLimit::Load LoadLimit::start(size_t cost, Instant now) {

@@ -39,8 +39,9 @@ class LoadLimit {
   explicit LoadLimit(size_t window, Duration wall_offset = {})
       : wall_offset_(wall_offset), window_(window) {}
 
-  /// Returns true if a request may start. If not, ask again after end(), or a moment later.
-  bool allows_more(Instant now);
+  /// Returns true if a request may start. If not, ask again after end(), or a moment later. One
+  /// that `continues_run` shares its frames with the one before it, and may fill the window twice.
+  bool allows_more(Instant now, bool continues_run = false);
   Load start(size_t cost, Instant now);
   /// The latency of a request that was not served says nothing about queues.
   void end(const Load& load, bool was_served, Instant now);

@@ -58,9 +58,9 @@ create_databases() {
   done
 }
 
-# Returns true if the gateway has a client's key, and the user has not chosen who may use it.
+# Returns true if the user has not chosen who may use the gateway.
 is_open_to_local_users() { # KIND
-  [[ -e $cluster/gateway-$1/client.toml ]] &&
+  [[ -e $cluster/gateway-$1/port ]] &&
     ! grep -qsE "^$1\.(password_file|token_file|allow_local_users)=" "$cluster/settings"
 }
 

@@ -62,6 +62,32 @@ scanned_keys() {
   fails_with "invalid: keyspace ${KV_KEYSPACE}lww is lww" join k "in=${KV_KEYSPACE}lww"
 }
 
+@test "calls for many keys give each key its own result, and a key's last write wins" {
+  use_shared_cluster
+  export KV_ROUTING=true
+  seq 6000 | awk '{ print "key" $1 * 7 % 2000 "\t" $1 }' >pairs
+  tail -n 2000 pairs >last
+  db put_many pairs ttl=3600000 | cmp - <(sed 's/\t.*/\tok/' pairs)
+  db get_many last | cmp - last
+  [[ $(db get_expiry key7) != '(none)' ]]
+  db get_many last threads=3 | sort | cmp - <(sort last last last)
+  kv-put --sibling key1 other
+  printf '%s\n' key1 "$(printf '%01025d' 0)" missing '' key7 >odd
+  assert_equal "$(db get_many odd | cut -f 2 | paste -sd ,)" 'conflict,invalid,not found,invalid,4001'
+  assert_equal "$(db remove_many odd | cut -f 2 | paste -sd ,)" 'ok,invalid,ok,invalid,ok'
+  assert_equal "$(kv-scan --count)" 1998
+  assert_equal "$(db put_many odd in=nowhere | cut -f 2 | sort -u)" invalid
+  assert_equal "$(db put_many /dev/null)" ''
+}
+
+@test "a call for many keys ends soon if the cluster is down" {
+  start_cluster 1 --partitions 4
+  kv-cluster kill 1
+  # One timeout for each window of these keys would outlast the test.
+  seq 1000000 >keys
+  assert_equal "$(db remove_many keys timeout=1000 | cut -f 2 | uniq -c | xargs)" '1000000 unavailable'
+}
+
 @test "options override the environment, which overrides the file" {
   mkdir -p .config/kv
   use_shared_cluster

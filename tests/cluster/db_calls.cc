@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <fstream>
 #include <future>
 #include <iostream>
 #include <iterator>
@@ -107,8 +108,38 @@ Status scan(const Db& db, const Arguments& arguments) {
   });
 }
 
+/// Reads KEY or KEY TAB VALUE from each line of the file. Prints KEY TAB and each outcome.
+Status call_many(const Db& db, const Arguments& arguments) {
+  std::vector<std::string> keys;
+  std::vector<std::pair<std::string, std::string>> pairs;
+  std::ifstream file(arguments.words.at(1));
+  for (std::string line; std::getline(file, line);) {
+    const size_t tab = line.find('\t');
+    keys.push_back(line.substr(0, tab));
+    pairs.emplace_back(keys.back(), line.substr(tab + 1));
+  }
+  const std::string& name = arguments.words.at(0);
+  std::vector<Result<std::string>> outcomes;
+  if (name == "get_many") {
+    outcomes = db.get_many(keys);
+  } else {
+    for (const Status& status :
+         name == "put_many" ? db.put_many(pairs, arguments.ttl()) : db.remove_many(keys))
+      outcomes.push_back(status.map([] { return std::string("ok"); }));
+  }
+  std::string lines;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const Result<std::string>& outcome = outcomes[i];
+    lines.append(keys.at(i)).append("\t");
+    lines.append(outcome ? *outcome : std::string(to_string(outcome.error().kind))).append("\n");
+  }
+  std::cout << lines;
+  return {};
+}
+
 Status call(const Db& db, const Arguments& arguments) {
   const std::string& name = arguments.words.at(0);
+  if (name.ends_with("_many")) return call_many(db, arguments);
   if (name == "add") return add(db, arguments);
   if (name == "join") return join(db, arguments);
   if (name == "transfer") return transfer(db, arguments);

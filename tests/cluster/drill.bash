@@ -118,7 +118,7 @@ follow() {
       ;;
     'kv-keyspace alter '*)
       read -ra words <<<"$1"
-      "${words[@]}"
+      "${words[@]}" --yes
       ;;
     'kv-member '*) "${words[@]}" --yes >>announced 2>&1 ;;
     'kv-wait --settled' | '') kv-wait --settled --timeout 3s || true ;;

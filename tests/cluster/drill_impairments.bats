@@ -99,6 +99,17 @@ drill_bad_link() {
   drill_bad_link 'numgen random mod 10 < 3'
 }
 
+# keep_pausing PID: for 35 seconds, the process gets a tenth of the time.
+keep_pausing() {
+  in_background python3 -c '
+import os, signal, sys, time
+for _ in range(350):
+    os.kill(int(sys.argv[1]), signal.SIGSTOP)
+    time.sleep(0.09)
+    os.kill(int(sys.argv[1]), signal.SIGCONT)
+    time.sleep(0.01)' "$1"
+}
+
 # Prints the members that kv-status calls slow or pausing.
 named_as_slow() {
   kv-status --json --timeout 60s | jq -r '.findings[] | select(.code == "member-slow" or .code == "link-lossy").evidence'
@@ -115,13 +126,19 @@ named_as_slow() {
   assert_file_empty named
 
   in_background kv-bench --config load.toml --workload a --records 200 --clients 8 --seconds 60 --timeout 60s >/dev/null
-  in_background python3 -c '
-import os, signal, sys, time
-for _ in range(350):
-    os.kill(int(sys.argv[1]), signal.SIGSTOP)
-    time.sleep(0.09)
-    os.kill(int(sys.argv[1]), signal.SIGCONT)
-    time.sleep(0.01)' "$(pid_of 4 node)"
+  keep_pausing "$(pid_of 4 node)"
   await 30 eval 'named_as_slow >named && [[ -s named ]]'
   assert_equal "$(grep -v '^member 4 ' named)" ''
+}
+
+# bats test_tags=drill
+@test "drill: puts pass over a member at a tenth of its speed, and return when it recovers" {
+  start_cluster 3 --encrypted --partitions 16
+  passed_over_are() { [[ $(kv-metrics | awk '/^kv_coordinator_passed_over[{]/ { print $2 }' | xargs) == "$1" ]]; }
+  # Only one coordinator has traffic, so the second report must come from probes.
+  in_background kv-bench --endpoint "$(endpoint_of 1 coordinator)" --workload put --records 200 --clients 4 --seconds 100 \
+    --timeout 60s >/dev/null
+  keep_pausing "$(pid_of 2 node)"
+  await 25 passed_over_are '2 2 2'
+  await 90 passed_over_are ''
 }

@@ -66,10 +66,8 @@ move_address() {
 @test "drill: a data centre is lost, given up, and added again" {
   start_cluster 5 --partitions 4 --dc 2
   fill_keyspaces --placement dc1=3,dc2=2
-  assert_exit 2 kv-keyspace alter cp --placement dc1=3
-  assert_message 'can fall only by copies that are on dead members'
   lose_machines 2 4
-  by_hand() { kv-keyspace alter cp --placement dc1=3; }
+  by_hand() { kv-keyspace alter cp --placement dc1=3 --yes; }
   await 30 kv-member dead 2 --yes
   await 30 kv-member dead 4 --yes
   assert_named 1 'keyspaces cp, .*strict need 2 more hosts in dc2'
@@ -77,7 +75,7 @@ move_address() {
   assert_gets cp 30 value
 
   kv-cluster add
-  kv-keyspace alter cp --placement dc1=3,dc2=1
+  kv-keyspace alter cp --placement dc1=3,dc2=1 --yes
   follow_advice ''
   assert_equal "$(kv-keyspace show strict --json | jq -c '[.n, .copies_by_dc]')" '[4,{"dc1":3,"dc2":1}]'
   assert_nothing_is_lost
@@ -222,7 +220,7 @@ move_address() {
   start_drill 4
   # Member 4 fills no copies, so the raise stays in the middle of its step.
   kv-cluster stop 4 kv-repair
-  kv-keyspace alter cp --n 4
+  kv-keyspace alter cp --n 4 --yes
   has_taken_step() { kv-keyspace show cp --json | jq -e '.now.n == 4' >/dev/null; }
   await 60 has_taken_step
   lose_machines 4

@@ -59,7 +59,7 @@ start_http() {
   port=$(free_port)
   export url=http://127.0.0.1:$port
   printf '%s\n' '[http]' "${@:3}" >"$1.toml"
-  KV_TIMEOUT=$2 start_gateway "$1" kv-http --config "$1.toml" --listen "tcp://127.0.0.1:$port"
+  KV_ALLOW_LOCAL_USERS=true KV_TIMEOUT=$2 start_gateway "$1" kv-http --config "$1.toml" --listen "tcp://127.0.0.1:$port"
 }
 
 # use_http MEMBERS [SETTING…]: starts the test's own gateway `http` on a shared cluster. The test's

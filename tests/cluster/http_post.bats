@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The counters and bulk loads of kv-http.
+# The counters, bulk loads and other batches of kv-http.
 
 load http
 
@@ -95,6 +95,71 @@ records() {
   start_http fresh 30s
   post 204 "/v1/$ap/" copied
   assert_equal "$(kv-get --siblings to | jq -r .value | sort | xargs)" 'a b'
+}
+
+@test "a batch get and a batch delete work in every kind of keyspace, as kv-get and kv-del do" {
+  use_http 3
+  local keyspace
+  records 5000 >lines
+  { echo '{"key":"missing"}' && shuf --random-source=lines lines | jq -c '{key}' && echo '{"key":"k000001"}'; } >keys
+  for keyspace in "$ap" "$cp"; do
+    post 204 "/v1/$keyspace/" lines
+    post 200 "/v1/$keyspace/?get" keys
+    assert_exit 1 kv-get --keyspace "$keyspace" --jsonl - <keys
+    assert_equal "$(wc -l <body)" 5001
+    cmp body out
+    head -n 4001 keys >some
+    post 204 "/v1/$keyspace/?delete" some
+    assert_equal "$(header kv-stored) $(kv-scan --keyspace "$keyspace" --count)" '4001 1000'
+  done
+  kv-put --keyspace "$ap" twice a
+  kv-put --keyspace "$ap" --sibling twice b
+  echo '{"key":"twice"}' >one
+  post 200 "/v1/$ap/?get" one
+  assert_equal "$(<body)" '{"key":"twice","value":null,"siblings":2}'
+  post 200 "/v1/$ap/?get&siblings" one
+  assert_equal "$(jq -r .value body | sort | xargs)" 'a b'
+  { cat one && echo nonsense; } >bad
+  post 400 "/v1/$ap/?get" bad
+  grep -q 'line 2' body
+  post 400 '/v1/missing/?get' one
+  post 422 "/v1/$ap/?delete" bad
+  assert_equal "$(header kv-stored) $(header kv-rejected)" '1 1'
+}
+
+@test "a batch get never passes off a key that it cannot read as missing" {
+  start_cluster 1 --partitions 4
+  start_http hasty 500ms
+  records 20000 >lines
+  kv-put --jsonl <lines
+  { cat lines && echo nonsense; } >bad
+  assert_exit 18 curl -sS --data-binary @bad "$url/v1/default/?get"
+  [[ $(tail -n 1 out) == '{"key":null,"value":null,"error":"line 20001'* ]]
+  kv-cluster kill 1
+  post 503 '/v1/default/?get' lines
+  post 503 '/v1/default/?delete' lines
+  jq -c '{key}' body | cmp - <(jq -c '{key}' lines)
+}
+
+@test "a cursor pages through a range in both directions" {
+  use_http 3
+  records 2500 | kv-put --keyspace "$ap" --jsonl
+  kv-put --keyspace "$ap" other v
+  local order cursor sizes
+  for order in '' reverse; do
+    cursor='' sizes=''
+    : >all
+    while expect 200 "/v1/$ap/?prefix=k&$order&cursor=$cursor"; do
+      cat body >>all
+      sizes+=" $(wc -l <body)"
+      cursor=$(header kv-cursor)
+      [[ -n $cursor ]] || break
+    done
+    assert_equal "$sizes" ' 1000 1000 500'
+    kv-scan --keyspace "$ap" --prefix k --jsonl ${order:+--reverse} | cmp - all
+  done
+  expect 200 "/v1/$ap/?limit=1&cursor"
+  expect 400 "/v1/$ap/?reverse&cursor=$(header kv-cursor)"
 }
 
 @test "a bulk load that is refused as a whole stores nothing" {

@@ -99,7 +99,7 @@ has_hints() {
   assert_exit 2 kv-keyspace create default
   assert_message 'there is a keyspace default already'
   assert_exit 2 kv-keyspace create x --n 4
-  assert_message '3 members'
+  assert_message 'N=4 needs as many members, but only 3'
   assert_exit 2 kv-keyspace create x --n 8
   assert_exit 2 kv-keyspace create x --r 4
   assert_message 'R=4'

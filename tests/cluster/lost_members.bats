@@ -65,7 +65,7 @@ load members
   # Only with member 4 all of them can be read.
   assert_exit 1 kv-can-stop 4
   assert_exit 2 kv-member dead 4 --yes
-  assert_message 'only member 4 has some of the keys in solo'
+  assert_message 'member 4 may have the last copy of some keys in 4 partitions of keyspace solo:'
   assert_exit 2 kv-member dead 4 --last-copies --yes --timeout 3s
   assert_message 'member 4 is alive'
   kv-cluster kill 4
@@ -79,21 +79,18 @@ load members
   kv-scan --keyspace solo --tsv | sort | cmp - <(sort pairs)
 }
 
-@test "alter waits for a member that is not ready before it lowers N" {
+@test "giving up a dead member's replicas waits for the kv-repair of each other member" {
   start_cluster 3 --partitions 4
   kv-put key value --w 3
   kv-cluster kill 3
   await 30 kv-member dead 3 --yes
   kv-cluster kill 2 kv-repair
-  await_reason 3 'N was not lowered: member 2 is down' kv-keyspace alter default --n 2 --timeout 3s
-  assert_message 'N was not lowered'
-
-  kv-keyspace alter default --n 2 --timeout 200s --json >altered 2>progress 3>&- &
+  kv-keyspace alter default --n 2 --yes --wait --json >altered 2>progress 3>&- &
   local alter=$!
-  await 100 grep -q 'waiting: member 2 is down' progress
+  await 100 grep -q "N of keyspace default is 3, and falls to 2.*member 2's kv-repair, so .*the change of N waits" progress
   kv-cluster start 2 kv-repair
   wait "$alter"
-  assert_equal "$(jq .n altered)" 2
+  assert_equal "$(jq -c '[.n, .now]' altered)" '[2,null]'
   assert_equal "$(kv-get key --r 2)" value
 }
 
@@ -101,6 +98,8 @@ load members
 @test "a member is not given up while another one refills the same copies" {
   start_cluster 4 --partitions 16
   seq 200 | sed 's/.*/k&\tv&/' | kv-put --tsv --strict --w all
+  # The last copies of one keyspace must not hide what the others may lose.
+  kv-keyspace create solo --n 1
   kv-cluster kill 3
   kv-cluster kill 4 # No voter.
   kv-cluster wipe 4
@@ -108,11 +107,11 @@ load members
   # What only these two had is lacking until member 3 is back.
   is_refused() {
     kv-member plan dead 3 >plan &&
-      grep -q '^note: this is refused now: member 3 may have the last copy of some keys in [0-9]* partitions' plan
+      grep -q '^note: this is refused now: member 3 may have the last copy of some keys in [0-9]* partitions of keyspace default' plan
   }
   await 30 is_refused
   assert_exit 2 kv-member dead 3 --yes --timeout 5s
-  assert_message 'partitions, which member 4 refills'
+  assert_message 'partitions of keyspace default, solo:'
   assert_equal "$(kv-member --json | jq -r '.[2].state')" active
   kv-member dead 3 --yes --last-copies --timeout 60s
   assert_equal "$(kv-member --json | jq -r '.[2].state')" dead

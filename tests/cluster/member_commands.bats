@@ -31,13 +31,13 @@ assert_refused() {
 
 @test "kv-member refuses what cannot be, and says why" {
   use_shared_cluster
-  assert_refused 'placement' kv-member remove 1 --yes
+  assert_refused 'need 1 more host' kv-member remove 1 --yes
   assert_refused 'there is no member 9' kv-member remove 9 --yes
   assert_refused 'there is no action grow' kv-member grow 4
   assert_refused 'not NUMBER=ENDPOINT' kv-member add 4
   assert_refused '--weight works only with add' kv-member remove 1 --weight 2
   assert_refused 'remove needs a MEMBER' kv-member remove
-  assert_refused 'takes only one member' kv-member remove 1 2
+  assert_refused 'takes only one member' kv-member dead 1 2
   assert_refused 'there is nothing to undo' kv-member undo 1 --yes
   run kv-member plan dead 1
   assert_output --partial 'there is only one voter'
@@ -103,7 +103,7 @@ assert_refused() {
     '[.placements[] | select(.placement == $p) | .rows[].slots | map(select(.owner % 2 == 0)) | length] | unique' ring)" '[1]'
   assert_equal "$(kv-keyspace show bills --json | jq -c .copies_by_dc)" '{"dc1":2,"dc2":1}'
   assert_exit 2 kv-keyspace create worse --placement dc1=2,dc3=1
-  assert_message 'no member may own in data centre dc3'
+  assert_message 'data centre dc3 has no active member'
   assert_exit 2 kv-member label 1 host=h3 --yes
   assert_message 'kv-member standby 1 --wait'
   assert_exit 2 kv-member label 1

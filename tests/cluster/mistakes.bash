@@ -112,3 +112,24 @@ boot_without_volume() {
   mkdir "$(data "$1")"
   kv-cluster start "$1"
 }
+
+# run_until_question COMMAND: starts it on a terminal, and returns when it asks for agreement.
+run_until_question() {
+  rm -f terminal
+  mkfifo answers
+  exec {answers}<>answers
+  script -qefc "$1" /dev/null <answers >terminal 3>&- &
+  asking=$!
+  await 30 grep -qF '[y/N]' terminal
+}
+
+# agree_and_expect CODE: answers the question with yes, and compares the command's exit code.
+agree_and_expect() {
+  local code=0
+  echo y >&"$answers"
+  wait "$asking" || code=$?
+  asking=
+  exec {answers}>&-
+  rm answers
+  [[ $code == "$1" ]] || fail "exit $code, not $1: $(<terminal)"
+}

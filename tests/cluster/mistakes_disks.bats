@@ -151,7 +151,7 @@ lose_one_of_two_holders() {
   kv-cluster start 1
   await 30 reports 2 '.node.start_judged and .node.refilling == 4'
   assert_exit 2 kv-member dead 3 --yes
-  assert_message 'which member 2 refills'
+  assert_message 'member 3 may have the last copy of some keys'
   await 30 kv-member dead 3 --yes --last-copies
   assert_gets cp 20 old
 }

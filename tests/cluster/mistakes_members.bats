@@ -27,27 +27,6 @@ in_copy() {
   KV_CLUSTER_DIR=$copy KV_ENDPOINT=ipc://$copy/member-1/coordinator "$@"
 }
 
-# run_until_question COMMAND: starts it on a terminal, and returns when it asks for agreement.
-run_until_question() {
-  rm -f terminal
-  mkfifo answers
-  exec {answers}<>answers
-  script -qefc "$1" /dev/null <answers >terminal 3>&- &
-  asking=$!
-  await 30 grep -qF '[y/N]' terminal
-}
-
-# agree_and_expect CODE: answers the question with yes, and compares the command's exit code.
-agree_and_expect() {
-  local code=0
-  echo y >&"$answers"
-  wait "$asking" || code=$?
-  asking=
-  exec {answers}>&-
-  rm answers
-  [[ $code == "$1" ]] || fail "exit $code, not $1: $(<terminal)"
-}
-
 # Five members, of which member 5 is down and has missed the value `new` of the keys.
 start_with_a_stale_member() {
   local keyspace
@@ -191,8 +170,8 @@ EOF
 # bats test_tags=faults
 @test "N rises from 3 to 4 to 5 while a member is down, and no acknowledged put is lost" {
   start_with_a_stale_member
-  kv-keyspace alter cp --n 4
-  kv-keyspace alter cp --n 5
+  kv-keyspace alter cp --n 4 --yes
+  kv-keyspace alter cp --n 5 --yes
   assert_raise_ends_without_loss
 }
 
@@ -200,7 +179,7 @@ EOF
 @test "N rises from 3 to 5 in one command, and the steps resume after every kv-repair is killed" {
   local member
   start_with_a_stale_member
-  kv-keyspace alter cp --n 5
+  kv-keyspace alter cp --n 5 --yes
   # The first step waits for member 5.
   assert_equal "$(kv-keyspace show cp --json | jq -c '[.n, .now.n]')" '[5,3]'
   for member in 1 2 3 4; do kv-cluster kill "$member" kv-repair; done

@@ -139,6 +139,20 @@ has_finding() {
   grep allow_local_users response
 }
 
+@test "a gateway does not open a coordinator's Unix socket to the local users" {
+  start_cluster 1 --partitions 8
+  [[ $KV_ENDPOINT == ipc:* ]]
+  kv-keyspace create redis --kind cp
+  local program
+  for program in kv-http kv-redis; do
+    assert_exit 2 timeout 60 "$program" --listen "tcp://127.0.0.1:$(free_port)"
+    grep -E '(token|password)_file in .*allow_local_users' err
+    "$program" --listen "ipc://$PWD/socket" --check
+    KV_ALLOW_LOCAL_USERS=true "$program" --check
+    KV_ENDPOINT=tcp://127.0.0.1:1 "$program" --check
+  done
+}
+
 @test "troubleshooting.md has the recipe of each finding's code" {
   local code recipe count=0
   while IFS=$'\t' read -r code recipe; do

@@ -142,7 +142,7 @@ first_info_has_counts() {
   for i in {1..40}; do printf 'k%d\t%01000000d\n' "$i" 0; done | kv-put --tsv --keyspace "$KV_KEYSPACE-cp"
   port=$(free_port)
   printf '[redis]\nmemory = "32MiB"\ndatabases = "%s"\n' "$KV_KEYSPACE-cp" >small.toml
-  start_gateway redis kv-redis --config small.toml --listen "tcp://127.0.0.1:$port"
+  KV_ALLOW_LOCAL_USERS=true start_gateway redis kv-redis --config small.toml --listen "tcp://127.0.0.1:$port"
   for i in {1..8}; do
     seq -f 'GET k%g' 40 | shuf | redis-cli -p "$port" --pipe >"replies$i" &
     readers+=($!)

@@ -250,10 +250,11 @@ http_status() {
   await 20 test -s ready
   json_records 2000 >records
   assert_used '1 2 3' puts http_status '/v1/default/' --data-binary @records
+  counts refused >before
   for member in 1 2 3; do kv-cluster pause "$member" kv-coordinator; done
   assert_equal "$(http_status /v1/default/late -X PUT --data-binary value)" 504
   for member in 1 2 3; do kv-cluster resume "$member" kv-coordinator; done
-  await 20 has_served puts 2001
+  await 20 has_served refused 1
   kv-wait --settled --timeout 60s
   assert_exit 1 kv-get --r all late
   assert_equal "$(http_status /v1/default/prompt -X PUT --data-binary value)" 204
@@ -343,6 +344,39 @@ start_holding_proxy() {
   "${as_client[@]}" kv-put --timeout 9s key "$(printf '%1000s' old)"
   ip netns exec "$namespace" nft list table inet wall | grep 'counter packets [1-9]'
   assert_equal "$(ss -Htn dst "${first#tcp://}" | awk '$3 > 1000')" ''
+}
+
+# bats test_tags=heavy
+@test "a pipeline on nine members keeps within its budget of frames" {
+  start_hosts 9 --partitions 256
+  local keys=120000 before
+  frames() { kv-metrics | awk '/^kv_node_frames[{]/ { all += $2 } END { print all }'; }
+  # In the order of the input, the kv-nodes get a frame for about every second key.
+  within_budget() {
+    before=$(frames)
+    "${as_client[@]}" "$@" --timeout 60s >out
+    before=$(($(frames) - before))
+    echo "# $1: $before frames for $keys keys" >&3
+    ((before <= keys / 6))
+  }
+  seq "$keys" | sed 's/.*/key&\t&/' >records
+  cut -f 1 records >keys
+  within_budget kv-put --tsv <records
+  within_budget kv-get --tsv - <keys
+  cmp out records
+  within_budget kv-del - <keys
+  assert_equal "$(kv-scan --count)" 0
+}
+
+@test "kv-get needs little memory when tiny values are followed by large ones" {
+  start_cluster 1 --partitions 64
+  seq -f 'small%g' 30000 | tee keys | sed 's/$/\tv/' | kv-put --tsv
+  seq -f 'large%g' 1000 | tee -a keys | sed "s/\$/\t$(printf '%0100000d' 0)/" | sed 's/\t.*/&&&&/; s/\t//2g' | kv-put --tsv
+  KV_ROUTING=true /usr/bin/python3 -c 'import resource, subprocess, sys
+subprocess.run(["kv-get", "--tsv", "--timeout", "60s", "-"], check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss, file=sys.stderr)' <keys 2>peak | cut -f 1 | cmp - keys
+  echo "# peak: $(<peak) KiB for 400 MB" >&3
+  (($(<peak) < 160000))
 }
 
 # bats test_tags=drill, heavy

@@ -62,14 +62,15 @@ END
 @test "a long file needs no more memory than a short one" {
   use_shared_cluster 1 --partitions 4
   local rows
-  for rows in 20000 200000; do
+  # Even the short one must last until the client's window has opened.
+  for rows in 60000 600000; do
     seq "$rows" | awk '{ printf "key-%d,%d\r\n", $1 % 5000, $1 }' >rows.csv
     /usr/bin/python3 -c 'import resource, subprocess
 subprocess.run(["kv-put", "--csv"], check=True)
 print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' <rows.csv >"peak-$rows"
     tail -n 5000 rows.csv | LC_ALL=C sort | cmp <(kv-scan --csv) -
   done
-  (($(<peak-200000) < $(<peak-20000) + 2048))
+  (($(<peak-600000) < $(<peak-60000) + 2048))
 }
 
 @test "a spreadsheet's file that is given as --tsv gets one message that names the cure" {

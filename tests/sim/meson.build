@@ -46,8 +46,10 @@ kv_sim = executable('kv_sim', files(
     'overload_trial.cc',
     'purge_judge.cc',
     'recovery_trials.cc',
+    'relocations.cc',
     'repair_trials.cc',
     'ring_judge.cc',
+    'roaming_client.cc',
     'round_judge.cc',
     'sim_admin.cc',
     'sim_application.cc',
@@ -66,6 +68,7 @@ kv_sim = executable('kv_sim', files(
     'sim_requester.cc',
     'sim_watcher.cc',
     'sim_world.cc',
+    'slow_member_trial.cc',
     'transaction_faults.cc',
     'transaction_workload.cc',
     'wait_judge.cc',
@@ -95,7 +98,8 @@ foreach row : [
     ['removals', 1, 3, 40, 1], ['disputes', 1, 4, 60, 6], ['cp_rounds', 1, 2, 40, 15], ['damaged_hints', 1, 2, 40, 12],
     ['failed_copies', 1, 2, 40, 10], ['no_deadlines', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
     ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30], ['full_disks', 1, 6, 200, 15],
-    ['hinted_dumps', 1, 6, 200, 15], ['outages', 1, 3, 120, 1]]
+    ['hinted_dumps', 1, 6, 200, 15], ['outages', 1, 3, 120, 1], ['slow_members', 1, 2, 30, 1], ['slow_lww', 1, 2, 30, 1],
+    ['relocations', 1, 4, 60, 40], ['lossy_relocations', 1, 3, 60, 40], ['relocated_backups', 1, 2, 30, 30]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

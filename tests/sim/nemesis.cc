@@ -425,7 +425,7 @@ bool Nemesis::owes_nothing(const SimMember* but) const {
 }
 
 /// One lost disk is a lost write quorum where a strict keyspace has W = 1, or had it before N began
-/// to rise. kv reports that until the operator accepts it.
+/// to rise, or has a local quorum of one. kv reports that until the operator accepts it.
 void Nemesis::accept_lost_quorums(SimMember& member) {
   const MapPointer map = cluster_.newest_map();
   if (map == nullptr) return;
@@ -434,7 +434,8 @@ void Nemesis::accept_lost_quorums(SimMember& member) {
     for (PartitionId id = 0; keyspace.strict && id < map->partitions(); ++id) {
       const PartitionKey partition{keyspace.placement, id};
       const bool grows = map->placement(keyspace.placement)->grows;
-      if (keyspace.w <= (grows ? 2 : 1)) partitions.push_back(partition);
+      if (keyspace.w <= (grows ? 2 : 1) || keyspace.w_quorum == Quorum::local)
+        partitions.push_back(partition);
     }
   }
   if (partitions.empty()) return;
@@ -462,6 +463,17 @@ void Nemesis::note_destroyed(SimMember& member) {
   destroyed_ = &member;
   refill_seen_ = false;
   watch_destroyed();
+  if (world_.relocates) keep_accepting_losses(member);
+}
+
+/// A replica that has missed a purge during its refill begins another one, which is reported anew.
+void Nemesis::keep_accepting_losses(SimMember& member) {
+  cluster_.scheduler().after(1s, [this, &member, alive = alive_] {
+    if (!*alive) return;
+    if (member.replica() != nullptr && member.replica()->counters().refilling != 0)
+      accept_lost_quorums(member);
+    keep_accepting_losses(member);
+  });
 }
 
 /// A machine is lost as soon as the others can do without it, and its operator says so. In its

@@ -135,6 +135,7 @@ class Nemesis {
   void note_destroyed(SimMember& member);
   void watch_destroyed();
   void accept_lost_quorums(SimMember& member);
+  void keep_accepting_losses(SimMember& member);
   bool owes_nothing(const SimMember* but = nullptr) const;
   void lose_for_good(FaultClass fault, unsigned tries);
   void declare_dead(SimMember& member, bool returns = false);

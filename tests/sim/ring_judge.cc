@@ -1,6 +1,5 @@
 #include "tests/sim/ring_judge.h"
 
-#include <bit>
 #include <utility>
 
 #include "libkv/base/contains.h"
@@ -75,25 +74,60 @@ bool RingJudge::could_serve(MemberNumber member, const Plan& plan) const {
 }
 
 /// Tries every set of slots as a write quorum.
+bool RingJudge::are_apart(const Plan& write, const QuorumRule& writes, const Plan& read,
+                          const QuorumRule& reads) const {
+  unsigned writable = 0, readable = 0;
+  for (size_t i = 0; i < write.slots.size(); ++i)
+    if (std::ranges::all_of(members_of(write.slots[i]),
+                            [&](MemberNumber member) { return could_serve(member, write); }))
+      writable |= 1U << i;
+  for (size_t i = 0; i < read.slots.size(); ++i)
+    if (could_serve(reader_of(read.slots[i]), read)) readable |= 1U << i;
+  const auto is_met = [](const QuorumRule& rule, unsigned slots) {
+    return rule.is_met(static_cast<QuorumRule::Slots>(slots));
+  };
+  if (!is_met(writes, writable) || !is_met(reads, readable)) return false;
+  for (unsigned quorum = writable; quorum != 0; quorum = (quorum - 1) & writable) {
+    if (!is_met(writes, quorum)) continue;
+    unsigned missing = readable;
+    for (size_t i = 0; i < write.slots.size(); ++i)
+      for (size_t j = 0; (quorum >> i & 1) != 0 && j < read.slots.size(); ++j)
+        if (members_of(write.slots[i]).contains(reader_of(read.slots[j]))) missing &= ~(1U << j);
+    if (is_met(reads, missing)) return true;
+  }
+  return false;
+}
+
+/// At one N, any R and W with a sum above it must meet.
 bool RingJudge::are_apart(const Plan& write, const Plan& read) const {
   const size_t n = write.slots.size();
-  std::vector<MemberNumber> readers;
-  for (const Slot& slot : read.slots)
-    if (could_serve(reader_of(slot), read)) readers.push_back(reader_of(slot));
-  for (unsigned quorum = 1; quorum < 1u << n; ++quorum) {
-    std::vector<MemberNumber> missing = readers;
-    bool is_possible = true;
-    for (size_t i = 0; i < n; ++i) {
-      if ((quorum >> i & 1) == 0) continue;
-      for (const MemberNumber member : members_of(write.slots[i])) {
-        is_possible = is_possible && could_serve(member, write);
-        std::erase(missing, member);
-      }
+  for (size_t w = 1; w <= n && read.slots.size() == n; ++w)
+    if (are_apart(write, QuorumRule(n, w), read, QuorumRule(n, n + 1 - w))) return true;
+  return false;
+}
+
+/// Judges the keyspaces' own quorums, as the coordinators of each data centre apply them.
+bool RingJudge::are_rules_apart(PlacementId placement, const Plan& write, const Plan& read) const {
+  const auto is_changing = [placement](const Plan& plan) {
+    return plan.map->placement(placement)->target_n != 0;
+  };
+  std::set<std::string> dcs;
+  for (const Slot& slot : write.slots) dcs.insert(write.map->member(slot.owner)->labels.dc);
+  for (const Keyspace& writer : write.map->keyspaces) {
+    const Keyspace* reader = read.map->keyspace(writer.id);
+    if (writer.placement != placement || reader == nullptr) continue;
+    const bool is_local = writer.w_quorum && reader->r_quorum;
+    const bool overlaps = !writer.w_quorum && !reader->r_quorum &&
+                          size_t{writer.r} + writer.w > write.slots.size() &&
+                          size_t{reader->r} + reader->w > read.slots.size();
+    // At a steady N, an admin may change R and W without a promise.
+    if (!is_local && !(overlaps && (is_changing(write) || is_changing(read)))) continue;
+    for (const std::string& dc : dcs) {
+      const auto writes = default_rule(*write.map, writer, Access::write, write.slots, dc);
+      const auto reads = default_rule(*read.map, *reader, Access::read, read.slots, dc);
+      if (writes && reads && are_apart(write, *writes, read, *reads)) return true;
+      if (!is_local) break;
     }
-    const auto w = static_cast<size_t>(std::popcount(quorum));
-    const bool must_meet =
-        read.slots.size() == n ? missing.size() + w > n : w == write.w && missing.size() >= read.r;
-    if (is_possible && must_meet) return true;
   }
   return false;
 }
@@ -103,16 +137,15 @@ void RingJudge::judge_quorums(const PartitionKey& partition, const PartitionRow&
   std::vector<Plan>& plans = plans_[partition];
   if (!plans.empty() && plans.back().from == row.changed) return;
   if (!plans.empty()) plans.back().until = row.changed;
-  Plan next{row.slots, row.changed};
-  for (const Keyspace& keyspace : maps_.newest()->keyspaces) {
-    if (keyspace.placement != partition.placement ||
-        size_t{keyspace.r} + keyspace.w <= row.slots.size())
-      continue;
-    next.r = keyspace.r;
-    next.w = keyspace.w;
-  }
+  const Plan next{.slots = row.slots, .from = row.changed, .map = maps_.newest()};
+  std::erase_if(plans, [this](const Plan& plan) {
+    return std::ranges::none_of(holders_of(plan.slots),
+                                [&](MemberNumber member) { return could_serve(member, plan); });
+  });
   for (const Plan& earlier : plans)
-    if (are_apart(next, earlier) || are_apart(earlier, next))
+    if (are_apart(next, earlier) || are_apart(earlier, next) ||
+        are_rules_apart(partition.placement, next, earlier) ||
+        are_rules_apart(partition.placement, earlier, next))
       say(partition, "apart: from quorums by map " + std::to_string(earlier.from));
   plans.push_back(next);
 }

@@ -2,7 +2,7 @@
 // milliseconds, so a client seldom meets a wrong one. This judge needs no client.
 //
 //   apart      a write quorum and a read quorum with R + W > N could both be had, by any two maps,
-//              and have no member in common; also while N rises
+//              and have no member in common; also while N changes, and for quorums by data centre
 //   unlisted   a member could still take hints for a partition whose row does not list it
 //   undrained  a purge is closed while a listed member still reads by the round before
 //   risen      a member that was declared dead is not dead any more
@@ -16,6 +16,7 @@
 #include <set>
 #include <vector>
 
+#include "libkv/ring/quorum_rule.h"
 #include "tests/sim/history.h"
 #include "tests/sim/map_log.h"
 
@@ -41,10 +42,13 @@ class RingJudge {
   struct Plan {
     std::vector<Slot> slots;
     Epoch from = 0, until = ~Epoch{0};
-    size_t r = 0, w = 0;  ///< Of a keyspace with R + W > N. They change with N.
+    MapPointer map = {};
   };
   bool could_serve(MemberNumber member, const Plan& plan) const;
   bool are_apart(const Plan& write, const Plan& read) const;
+  bool are_apart(const Plan& write, const QuorumRule& writes, const Plan& read,
+                 const QuorumRule& reads) const;
+  bool are_rules_apart(PlacementId placement, const Plan& write, const Plan& read) const;
   void judge_quorums(const PartitionKey& partition, const PartitionRow& row);
   void judge_listed(const PartitionKey& partition, const PartitionRow& before,
                     const PartitionRow& row);

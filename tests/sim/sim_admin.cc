@@ -117,8 +117,7 @@ CommandResult SimAdmin::run_member(const std::string& arguments) {
 }
 
 void SimAdmin::excuse_announced(const std::string& text, const SimCluster::Mark& since) {
-  for (const char* marker :
-       {" of keyspace ", "note: keys of ", "the latest puts in ", "loss: keyspace "})
+  for (const char* marker : {" of keyspace ", "the latest puts in ", "loss: keyspace "})
     for (const std::string& name : names_after(text, marker)) cluster_.excuse(name, since);
 }
 

@@ -50,18 +50,6 @@ std::string centre_name(unsigned centre) {
   return "dc" + std::to_string(centre);
 }
 
-/// Has three replicas in each data centre, as far as its members and the limit on N allow.
-WantedKeyspace local_keyspace(const std::string& name, const SimClusterOptions& options) {
-  constexpr auto kLocal = static_cast<uint64_t>(Quorum::local);
-  WantedKeyspace keyspace{.name = name, .r = kLocal, .w = kLocal};
-  for (unsigned centre = 0; centre < options.centres; ++centre) {
-    const unsigned members = (options.members + options.centres - 1 - centre) / options.centres;
-    const unsigned most = centre == 0 || options.centres == 2 ? 3 : 2;
-    keyspace.counts.push_back({centre_name(centre), static_cast<uint8_t>(std::min(members, most))});
-  }
-  return keyspace;
-}
-
 /// A member whose change conflicts most with what is under way: a dead one, or a successor that is
 /// read already. 0 if there is none.
 MemberNumber member_in_transit(const ClusterMap& map) {
@@ -87,7 +75,7 @@ std::string first_moving_row(const ClusterMap& map) {
           ", such as " + std::to_string(placement.id) + "/" + std::to_string(id) + ":";
       for (const Slot& slot : placement.table[id].slots)
         text += " " + std::to_string(slot.owner) +
-                (slot.successor != 0 ? ">" + std::to_string(slot.successor) : "");
+                (slot.is_stable() ? "" : ">" + std::to_string(slot.successor));
       if (text.find('>') != std::string::npos) return text;
     }
   }
@@ -458,6 +446,19 @@ void SimCluster::print_watched(SimHost from, SimHost to, const Frame& frame) {
                 witness.line.c_str());
 }
 
+/// Has three replicas in each data centre, as far as its members allow.
+WantedKeyspace SimCluster::local_keyspace(const std::string& name) const {
+  constexpr auto kLocal = static_cast<uint64_t>(Quorum::local);
+  WantedKeyspace keyspace{.name = name, .r = kLocal, .w = kLocal};
+  for (unsigned centre = 0; centre < options_.centres; ++centre) {
+    uint8_t copies = 0;
+    for (MemberNumber member = 1; member <= options_.members; ++member)
+      if (centre_of(member) == centre && copies < 3) ++copies;
+    if (copies > 0) keyspace.counts.push_back({centre_name(centre), copies});
+  }
+  return keyspace;
+}
+
 FirstMapOptions SimCluster::first_map_options() {
   FirstMapOptions options;
   options.cluster = {random_.next(), random_.next()};
@@ -478,10 +479,12 @@ FirstMapOptions SimCluster::first_map_options() {
     options.keyspaces.push_back({.name = "rising_cp", .n = 2, .kind = KeyspaceKind::cp});
     options.keyspaces.push_back({.name = "rising", .n = 2, .r = 2, .w = w, .strict = true});
   }
+  if (options_.relocates)
+    options.keyspaces.push_back({.name = "sparse", .n = 4, .r = 4, .w = 1, .strict = true});
   if (options_.centres > 1) {
-    options.keyspaces.push_back(local_keyspace("near", options_));
+    options.keyspaces.push_back(local_keyspace("near"));
     options.keyspaces.back().strict = true;
-    options.keyspaces.push_back(local_keyspace("near_sloppy", options_));
+    options.keyspaces.push_back(local_keyspace("near_sloppy"));
   }
   // Keys end in 1000, 1001 and so on, so the first ten are equal up to their second 0.
   for (WantedKeyspace& keyspace : options.keyspaces)
@@ -510,7 +513,14 @@ Status SimCluster::form() {
                           keyspace.w, keyspace.strict, keyspace.kind == KeyspaceKind::cp});
     keyspaces_.back().last_write_wins = keyspace.record_kind() == RecordKind::last_write_wins;
   }
-  for (SimKeyspace& keyspace : keyspaces_) keyspace.grouped = options_.grouped;
+  for (SimKeyspace& keyspace : keyspaces_) {
+    keyspace.grouped = options_.grouped;
+    if (!options_.relocates) continue;
+    // With these numbers, the history expects quorums that overlap to do so at any N.
+    if (keyspace.r + keyspace.w > keyspace.n) keyspace.r = keyspace.w = limits::copies_max;
+    keyspace.n = limits::copies_max;
+    keyspace.grows = true;
+  }
   if (options_.grows) {
     keyspaces_.back().grows = true;
     keyspaces_.back().n = kGrownCopies;
@@ -673,6 +683,24 @@ void SimCluster::delete_through(const SimMember& member, const std::string& keys
   operator_.send(member.info().endpoint(DaemonKind::coordinator), put);
 }
 
+Result<ClusterMap> SimCluster::with_outsider(const ClusterMap& held, SimMember& member) {
+  const SimDaemon* gossip = member.daemon(DaemonKind::gossip);
+  const MapPointer newest = newest_map();
+  if (gossip == nullptr || newest->member(member.number()) != nullptr)
+    return fail(ErrorKind::invalid, "it cannot join now");
+  if (gossip->gossip()->map() != nullptr) {
+    // It was a member before: it must come as a new one.
+    scheduler_.after(Duration::zero(), [&member] {
+      member.wipe();
+      static_cast<void>(member.start_all());
+    });
+    return fail(ErrorKind::invalid, "it joins another time");
+  }
+  MemberInfo newcomer = member.info();
+  newcomer.store_id = gossip->store_id();
+  return with_member(held, newcomer);
+}
+
 Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random random) {
   const Keyspace* narrow = held.keyspace("narrow");
   const bool may_grow = narrow != nullptr && held.placement(narrow->placement)->n < kGrownCopies;
@@ -683,23 +711,7 @@ Result<ClusterMap> SimCluster::with_other_members(const ClusterMap& held, Random
     chosen = other - 1u;
   SimMember& member = *members_[chosen];
   const MemberInfo* info = held.member(member.number());
-  const SimDaemon* gossip = member.daemon(DaemonKind::gossip);
-  if (info == nullptr) {
-    const MapPointer newest = newest_map();
-    if (gossip == nullptr || newest->member(member.number()) != nullptr)
-      return fail(ErrorKind::invalid, "it cannot join now");
-    if (gossip->gossip()->map() != nullptr) {
-      // It was a member before: it must come as a new one.
-      scheduler_.after(Duration::zero(), [&member] {
-        member.wipe();
-        static_cast<void>(member.start_all());
-      });
-      return fail(ErrorKind::invalid, "it joins another time");
-    }
-    MemberInfo newcomer = member.info();
-    newcomer.store_id = gossip->store_id();
-    return with_member(held, newcomer);
-  }
+  if (info == nullptr) return with_outsider(held, member);
   if (info->state == MemberState::leaving)
     return with_state(held, member.number(), MemberState::active);
   if (random.chance(0.3))

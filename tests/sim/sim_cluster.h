@@ -30,9 +30,11 @@ namespace kv {
 struct SimClusterOptions {
   uint64_t seed = 1;
   unsigned members = 3;
-  unsigned outsiders = 0;     ///< Run from the beginning, and may join later.
-  bool tells_breaks = false;  ///< Processes learn which others have died.
-  unsigned centres = 1;       ///< With several, there are keyspaces with local quorums, too.
+  unsigned outsiders = 0;        ///< Run from the beginning, and may join later.
+  bool tells_breaks = false;     ///< Processes learn which others have died.
+  unsigned centres = 1;          ///< With several, there are keyspaces with local quorums, too.
+  bool has_late_centre = false;  ///< The outsiders are the last data centre.
+  bool relocates = false;        ///< The N of every keyspace changes. There is one named `sparse`.
   unsigned partitions = 16;
   bool memory_engine = false;
   Duration clocks_apart{0};          ///< Wall clocks differ by up to this.
@@ -111,6 +113,9 @@ class SimCluster {
   void declare_dead(const SimMember& through, MemberNumber dead);
   /// Proposes this map through that member. May fail.
   void propose(const SimMember& through, ClusterMap next);
+  /// Returns `held` with the member. If that has been a member before, it fails, and gives it an
+  /// empty disk for the next attempt.
+  Result<ClusterMap> with_outsider(const ClusterMap& held, SimMember& member);
   /// Returns a stopped copy of the member, with a host and endpoints of its own.
   SimMember& copy_of(SimMember& original);
   /// Sends a delete, of which the history knows nothing, to the member's coordinator.
@@ -173,7 +178,11 @@ class SimCluster {
   bool has_clocks_apart() const { return options_.clocks_apart > Duration::zero(); }
   unsigned centres() const { return options_.centres; }
   /// Members are dealt to the data centres in turn. Those are numbered from 0.
-  unsigned centre_of(MemberNumber member) const { return (member - 1u) % options_.centres; }
+  unsigned centre_of(MemberNumber member) const {
+    if (!options_.has_late_centre) return (member - 1u) % options_.centres;
+    return member > options_.members ? options_.centres - 1
+                                     : (member - 1u) % (options_.centres - 1);
+  }
   bool has_outsiders() const { return options_.outsiders > 0; }
 
  private:
@@ -190,6 +199,7 @@ class SimCluster {
   FirstMapOptions first_map_options();
   void change_map(const SimMember& through,
                   std::function<Result<ClusterMap>(const ClusterMap&)> change);
+  WantedKeyspace local_keyspace(const std::string& name) const;
   Result<ClusterMap> with_other_members(const ClusterMap& held, Random random);
   std::string unsettled();
   std::string unequal();

@@ -68,9 +68,10 @@ void SimRequester::perform(uint64_t number, ClientActions actions) {
   }
 }
 
-void SimRequester::start(uint64_t number, ClientMessage message) {
+void SimRequester::start(uint64_t number, ClientMessage message,
+                         const std::vector<Endpoint>& coordinators) {
   auto router =
-      std::make_unique<Router>(rotated_at_random(endpoints_, random_), RouterSettings(), 0, 0);
+      std::make_unique<Router>(rotated_at_random(coordinators, random_), RouterSettings(), 0, 0);
   const ClientRequest::Setting setting{router.get(), number << kRequesterTryBits, &random_};
   Request request{std::move(router), ClientRequest({}, setting, std::move(message))};
   ClientActions begun;

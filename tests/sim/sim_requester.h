@@ -36,7 +36,10 @@ class SimRequester : public LoopHandler {
   virtual void advance(Replies replies, Instant now) = 0;
   virtual Instant own_wake() const = 0;
   /// `number` must not be that of an earlier request that may still be answered.
-  void start(uint64_t number, ClientMessage message);
+  void start(uint64_t number, ClientMessage message) {
+    start(number, std::move(message), endpoints_);
+  }
+  void start(uint64_t number, ClientMessage message, const std::vector<Endpoint>& coordinators);
   /// The process does nothing for a random time below this.
   void stall(Duration limit);
 

@@ -17,13 +17,16 @@
 #include "tests/sim/overload_trial.h"
 #include "tests/sim/recovery_trials.h"
 #include "tests/sim/redis_scenario.h"
+#include "tests/sim/relocations.h"
 #include "tests/sim/repair_trials.h"
+#include "tests/sim/roaming_client.h"
 #include "tests/sim/sim_backup.h"
 #include "tests/sim/sim_bank.h"
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_command.h"
 #include "tests/sim/sim_dumper.h"
 #include "tests/sim/sim_watcher.h"
+#include "tests/sim/slow_member_trial.h"
 #include "tests/sim/transaction_faults.h"
 #include "tests/sim/verdict_trial.h"
 
@@ -39,6 +42,7 @@ constexpr SimHost kFirstClientHost = 200'000;
 constexpr SimHost kFirstWatcherHost = 300'000;
 constexpr SimHost kBackupHost = 400'000;
 constexpr SimHost kDumperHost = 450'000;
+constexpr SimHost kFirstRoamingHost = 480'000;
 constexpr SimHost kFirstCommandHost = 600'000;
 
 const SimWorld& world_for(const SimRunOptions& options) {
@@ -89,6 +93,8 @@ class SimRun {
   void finish_backups();
   void check_dump(const SimDumper::Dump& dump);
   void finish_dumps();
+  void begin_relocations();
+  void check_roaming_clients();
 
   const SimRunOptions options_;
   const SimWorld& world_;
@@ -109,6 +115,8 @@ class SimRun {
   std::vector<std::unique_ptr<SimCommand>> commands_;
   std::optional<OperatorChores> chores_;
   std::unique_ptr<Nemesis> nemesis_;
+  std::optional<Relocations> relocations_;
+  std::vector<std::unique_ptr<RoamingClient>> roaming_;
   unsigned keys_ = 0;
 };
 
@@ -127,7 +135,9 @@ SimClusterOptions SimRun::cluster_options() {
   options.outsiders = is_any && Random(options_.seed ^ 77).chance(0.5) ? 2 : world_.outsiders;
   if (options_.moves) options.outsiders = 2;
   options.tells_breaks = is_any && Random(options_.seed ^ 78).chance(0.5);
-  if (world_.has_centres) options.centres = between(2, 3);
+  if (world_.has_centres || world_.relocates) options.centres = between(2, 3);
+  options.relocates = world_.relocates;
+  options.has_late_centre = world_.relocates && random_.chance(0.7);
   if (world_.tries_verdicts) options.centres = 1 + static_cast<unsigned>(options_.seed % 3);
   options.registers = world_.registers;
   options.transactions = world_.transactions;
@@ -468,6 +478,21 @@ void SimRun::finish_dumps() {
   dumper_->finish();
 }
 
+void SimRun::begin_relocations() {
+  relocations_.emplace(cluster_, nemesis_->destroys() ? 2 : 1, random_.next());
+  for (SimHost i = 0; i < 4 && !world_.transactions; ++i)
+    roaming_.push_back(std::make_unique<RoamingClient>(cluster_, centre_checker_,
+                                                       kFirstRoamingHost + i, random_.next()));
+}
+
+void SimRun::check_roaming_clients() {
+  for (const auto& client : roaming_) client->read_all_keys();
+  for (int i = 0; i < 600 && !std::ranges::all_of(roaming_, &RoamingClient::is_done); ++i)
+    cluster_.run_for(100ms);
+  if (!std::ranges::all_of(roaming_, &RoamingClient::is_done))
+    cluster_.history().stale("a key with local quorums cannot be read from all its replicas");
+}
+
 SimRunResult SimRun::run() {
   if (const Status formed = cluster_.form(); !formed) {
     cluster_.history().violation("the cluster did not form: " + formed.error().what);
@@ -491,6 +516,7 @@ SimRunResult SimRun::run() {
     if (nemesis_->beyond_budget()) cluster_.history().judge_falsehood_only();
     nemesis_->start();
   }
+  if (world_.relocates) begin_relocations();
   if (options_.faults && world_.has_mishaps) {
     if (!run_mishaps()) return result();
   } else if (options_.faults && world_.goes_dark) {
@@ -505,6 +531,8 @@ SimRunResult SimRun::run() {
     nemesis_->stop_and_heal();
   }
   if (world_.tries_recovery && !try_recovery()) return result();
+  if (relocations_) relocations_->finish();
+  for (const auto& client : roaming_) client->finish();
   finish_clients();
   if (backup_) finish_backups();
   if (redis_) redis_->finish();
@@ -516,6 +544,7 @@ SimRunResult SimRun::run() {
   }
   if (transactions_) check_intents();
   read_everything();
+  check_roaming_clients();
   if (transactions_) transactions_->check();
   for (const std::string& what : cluster_.linear_history().violations())
     cluster_.history().violation(what);
@@ -526,6 +555,7 @@ SimRunResult SimRun::run() {
   if (world_.tries_damage) try_damage(cluster_, random_.next());
   if (world_.tries_overload) try_overload(cluster_, options_.seed);
   if (world_.tries_impairment) try_impairment(cluster_, options_.seed);
+  if (world_.tries_slow_member) try_slow_member(cluster_, options_.seed);
   if (world_.tries_verdicts) try_verdicts(cluster_, options_.seed);
   return result();
 }
@@ -536,6 +566,7 @@ SimRunResult SimRun::result() const {
   result.trace_hash = cluster.trace().hash();
   result.simulated = cluster.scheduler().now() - began_;
   result.shape = shape_ + (nemesis_ && options_.faults ? "; " + nemesis_->classes() : "");
+  if (relocations_) result.shape += "; " + relocations_->shape();
   if (redis_) result.shape += "; " + redis_->shape();
   if (!lowered_thresholds().empty()) result.shape += ";" + lowered_thresholds();
   result.figures = cluster.history().figures();

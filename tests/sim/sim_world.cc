@@ -688,7 +688,50 @@ SimWorld backups() {
   return world;
 }
 
-/// The same with frames that are late or lost, and members that the backup cannot poll.
+/// Data centres are added and retired, and N rises and falls, beside crashes, splits and purges.
+SimWorld relocations() {
+  SimWorld world{.name = "relocations"};
+  world.faults =
+      "loss,straggling,partition,stall,daemon_kill,power_loss,crash_at_map,member_change";
+  world.relocates = world.registers = world.dumped = true;
+  world.network_share = 0.01;
+  world.strike_pause_max = 4s;
+  world.between_two_share = 0.4;
+  world.members_min = 4;
+  world.members_max = 6;
+  world.outsiders = 3;
+  world.memory_engine = 0.9;
+  world.keyspace = "sparse";
+  world.keys_min = 20;
+  world.keys_max = 40;
+  world.deletes = 0.3;
+  world.big_values = 0;
+  world.client_pause_max = 30ms;
+  return world;
+}
+
+/// The same while members lose their disks, or are lost for good.
+SimWorld lossy_relocations() {
+  SimWorld world = relocations();
+  world.name = "lossy_relocations";
+  world.faults = "loss,partition,daemon_kill,wipe,death,member_change";
+  world.keyspace = "cp";
+  world.keys_min = 4;
+  return world;
+}
+
+/// Transactions and their backups run while data centres and N change.
+SimWorld relocated_backups() {
+  SimWorld world = backups();
+  world.name = "relocated_backups";
+  world.relocates = true;
+  world.strike_pause_max = 4s;
+  world.members_min = 4;
+  world.outsiders = 3;
+  return world;
+}
+
+/// Backups run beside frames that are late or lost, and members that the backup cannot poll.
 SimWorld backup_races() {
   SimWorld world = backups();
   world.name = "backup_races";
@@ -924,6 +967,20 @@ SimWorld impairments() {
   return world;
 }
 
+SimWorld slow_members(const char* name, bool last_write_wins) {
+  SimWorld world{.name = name};
+  world.faults = "duplication";
+  world.strike_pause_max = 1s;
+  world.tries_slow_member = true;
+  world.last_write_wins = last_write_wins;
+  world.keys_min = world.keys_max = 5;
+  world.members_min = 3;
+  world.members_max = 6;
+  world.memory_engine = 1;
+  world.clocks_apart_share = 0;
+  return world;
+}
+
 SimWorld outage_verdicts() {
   SimWorld world{.name = "outages"};
   world.faults = "duplication";
@@ -1015,7 +1072,12 @@ const std::vector<SimWorld>& worlds() {
                                             restarts(),
                                             full_disks(),
                                             hinted_dumps(),
-                                            outage_verdicts()};
+                                            outage_verdicts(),
+                                            relocations(),
+                                            lossy_relocations(),
+                                            relocated_backups(),
+                                            slow_members("slow_members", false),
+                                            slow_members("slow_lww", true)};
   return all;
 }
 

@@ -37,14 +37,16 @@ struct SimWorld {
   bool tries_overload = false;  ///< It ends with a burst or a pause under load (overload_trial.h).
   bool tries_verdicts =
       false;  ///< It ends with outages that kv-status must judge (verdict_trial.h).
-  bool tries_impairment = false;  ///< It ends with a member that half works (impairment_trial.h).
-  bool tries_recovery = false;    ///< It ends with new addresses (recovery_trials.h).
-  bool tries_new_voters = false;  ///< And then with new voters. The outsiders are kept for that.
+  bool tries_impairment = false;   ///< It ends with a member that half works (impairment_trial.h).
+  bool tries_slow_member = false;  ///< It ends with one that keeps pausing (slow_member_trial.h).
+  bool tries_recovery = false;     ///< It ends with new addresses (recovery_trials.h).
+  bool tries_new_voters = false;   ///< And then with new voters. The outsiders are kept for that.
   bool has_mishaps = false;  ///< The seed draws the faults, and an operator ends them (mishaps.h).
   bool only_pauses = false;  ///< Stalls are shorter than the patience, and must change no result.
   bool only_restarts = false;    ///< One member is down at a time, and no fallback may count.
   bool goes_dark = false;        ///< Some hosts fall silent at once, and no request may wait long.
   bool has_centres = false;      ///< There are two or three data centres (centre_scenario.h).
+  bool relocates = false;        ///< Data centres come and go, and N changes (relocations.h).
   bool grouped = false;          ///< In each keyspace the first ten keys are a key group.
   bool watched = false;          ///< Watchers mirror each keyspace (sim_watcher.h).
   bool backed_up = false;        ///< Backups are made beside a bank in `cp` (sim_backup.h).

@@ -168,8 +168,8 @@ Status check_needs_vouching(const ClusterSurvey& found, MemberNumber number) {
 
 }  // namespace
 
-Result<bool> is_agreed(const MemberOptions& options, const Messages& messages) {
-  if (options.yes) return true;
+Result<bool> is_agreed(bool yes, const Messages& messages) {
+  if (yes) return true;
   if (!can_ask())
     return fail(ErrorKind::invalid,
                 "nothing was changed: there is no terminal for a confirmation; --yes agrees, "
@@ -221,7 +221,7 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
             options.json ? json_line(Report::object().set("partitions", std::move(list))) : text);
   if (shown != ExitCode::done || options.dry_run) return shown;
   KV_TRY(check_holders_run(found, losses));
-  KV_ASSIGN(const bool agreed, is_agreed(options, messages));
+  KV_ASSIGN(const bool agreed, is_agreed(options.yes, messages));
   if (!agreed) return ExitCode::no;
   KV_TRY(accept_loss_in(session, partitions_of(losses), found, number_at(found.ring, {"epoch"}),
                         messages));
@@ -241,7 +241,7 @@ Result<ExitCode> vouch(Session& session, MemberNumber member, const MemberOption
   const ExitCode shown =
       print(messages, options.json ? json_line(Report::object().set("member", member)) : text);
   if (shown != ExitCode::done || options.dry_run) return shown;
-  KV_ASSIGN(const bool agreed, is_agreed(options, messages));
+  KV_ASSIGN(const bool agreed, is_agreed(options.yes, messages));
   if (!agreed) return ExitCode::no;
   KV_ASSIGN(const ClusterSurvey now, survey_of(session));
   KV_TRY(check_needs_vouching(now, member));

@@ -13,7 +13,7 @@ namespace kv {
 
 /// Returns false, having said so, if the admin does not agree. Errors: invalid (there is no
 /// terminal, and no --yes).
-Result<bool> is_agreed(const MemberOptions& options, const Messages& messages);
+Result<bool> is_agreed(bool yes, const Messages& messages);
 
 /// `kv-member accept-loss`: what is left of the partitions without a whole copy counts from now on.
 Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,

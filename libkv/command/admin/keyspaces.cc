@@ -7,16 +7,15 @@
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/differences.h"
-#include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/map_wait.h"
-#include "libkv/command/admin/repair_command.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 #include "libkv/frontend/answers.h"
+#include "libkv/ring/map_limits.h"
 
 namespace kv {
 
@@ -59,6 +58,9 @@ Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoin
 
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
                                Duration timeout, const Messages& messages) {
+  if (KeyspaceChange{.n = keyspace.n, .counts = keyspace.counts}.copies(0) >
+      limits::copies_max_of_release_6)
+    KV_TRY(check_releases(client, clock, timeout));
   const Instant deadline = clock.now() + timeout;
   // First somebody who answers: then only the change itself can be lost without a word.
   KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
@@ -101,94 +103,40 @@ Result<MapChanged> change_present_map(Session& session, const Messages& messages
   return change_map(session, std::move(held), messages, change);
 }
 
-/// Returns the keyspace's placement if the change lowers its N, and otherwise null.
-const Placement* lowered_placement(const ClusterMap& map, const std::string& name,
-                                   const KeyspaceChange& change) {
-  const Keyspace* keyspace = map.keyspace(name);
-  const Placement* placement = keyspace != nullptr ? map.placement(keyspace->placement) : nullptr;
-  return placement != nullptr && change.copies(placement->n) < placement->n ? placement : nullptr;
-}
-
-/// Returns a member whose copies cannot be compared by `map` now, or 0.
-MemberNumber first_unready_member(const ClusterSurvey& found, const ClusterMap& map) {
-  for (const MemberSurvey& member : found.members) {
-    const bool is_ready = member.status && flag_at(*member.status, {"node", "start_judged"}) &&
-                          number_at(*member.status, {"node", "epoch"}) >= map.epoch &&
-                          number_at(*member.status, {"node", "refilling"}) == 0 &&
-                          number_at(*member.status, {"repair", "epoch"}) >= map.epoch;
-    if (!is_ready && !map.is_dead(member.member)) return member.member;
-  }
-  return 0;
-}
-
-/// Returns the map once all members are ready to compare their copies by it, or at once if `change`
-/// does not lower N. A new map takes a moment to reach all members, and maps change often while
-/// partitions move.
-Result<ClusterMap> map_for_proof(Session& session, const std::string& name,
-                                 const KeyspaceChange& change, const Messages& messages) {
-  const Duration timeout = session.settings().timeout;
-  const Instant deadline = session.clock().now() + timeout;
-  for (LongWait wait(session.client());; wait.pause()) {
-    KV_ASSIGN(HeldMap held, held_map(session));
-    if (lowered_placement(held.map, name, change) == nullptr) return std::move(held.map);
-    KV_TRY(with_changed_keyspace(held.map, name, change));
-    KV_ASSIGN(const ClusterSurvey found,
-              survey(session.client(), session.clock(), {.timeout = timeout}));
-    const MemberNumber member = first_unready_member(found, held.map);
-    if (member == 0) return std::move(held.map);
-    const std::string why = "member " + std::to_string(member) +
-                            " is down, is refilling, or lacks the newest cluster map";
-    if (session.clock().now() >= deadline)
-      return fail(ErrorKind::unavailable,
-                  "N was not lowered: " + why + "; see kv-status, and try again");
-    if (wait.is_due()) messages.say("waiting: " + why);
-  }
-}
-
-bool has_same_rows(const Placement& a, const Placement& b) {
-  return std::ranges::equal(a.table, b.table, {}, &PartitionRow::changed, &PartitionRow::changed);
-}
-
-/// Fewer copies make smaller quorums, which meet every write only once the copies are equal
-/// (ring/lower_copies.h). A move that advances after that proof voids it: then this sets
-/// `proof_is_outdated`, and fails without a change.
-Result<MapChanged> try_change(Session& session, const std::string& name,
-                              const KeyspaceChange& change, const Messages& messages,
-                              bool* proof_is_outdated) {
-  KV_ASSIGN(const ClusterMap before, map_for_proof(session, name, change, messages));
-  const Placement* proven = lowered_placement(before, name, change);
-  if (proven != nullptr) KV_TRY(prove_equal(session, name, messages));
-  return change_present_map(session, messages, [&](const ClusterMap& map) -> Result<ClusterMap> {
-    const Placement* lowered = lowered_placement(map, name, change);
-    *proof_is_outdated =
-        lowered != nullptr && (proven == nullptr || !has_same_rows(*proven, *lowered));
-    if (*proof_is_outdated)
-      return fail(
-          ErrorKind::unavailable,
-          "N was not lowered: partitions keep moving; try again when kv-ring shows no moves");
-    return with_changed_keyspace(map, name, change);
-  });
-}
-
 }  // namespace
+
+Status check_releases(Client& client, Clock& clock, Duration timeout) {
+  KV_ASSIGN(const ClusterSurvey found, survey(client, clock, {.timeout = timeout}));
+  std::vector<MemberNumber> old;
+  for (const MemberSurvey& member : found.members)
+    if (release_seen(found, member) == release_text(kOldestServedRelease) &&
+        !is_declared_dead(found, member.member))
+      old.push_back(member.member);
+  if (old.empty()) return {};
+  return fail(ErrorKind::invalid, "release " + release_text(kOldestServedRelease) +
+                                      " would misread this change: first upgrade " +
+                                      members_text(old));
+}
 
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages) {
-  constexpr unsigned kProofsMax = 5;
-  for (unsigned proofs = 1;; ++proofs) {
-    bool proof_is_outdated = false;
-    const auto changed = try_change(session, name, change, messages, &proof_is_outdated);
-    if (changed && change.is_read_only == true && !changed->confirmations.missing.empty())
-      return fail(
-          ErrorKind::unknown,
-          "keyspace " + name + " is read-only now, but the coordinator of member " +
-              listed(changed->confirmations.missing) +
-              " has not confirmed it, and may still accept writes: run this again when it answers");
-    if (changed)
-      return keyspace_after_change(session.client(), session.clock(), changed->proposer, name,
-                                   session.settings().timeout);
-    if (!proof_is_outdated || proofs == kProofsMax) return fail(changed.error());
-  }
+  const auto apply = [&](const ClusterMap& map) {
+    return with_changed_keyspace(map, name, change);
+  };
+  KV_ASSIGN(const MapChanged changed, change_present_map(session, messages, apply));
+  return changed_keyspace(session, name, change, changed);
+}
+
+Result<Report> changed_keyspace(Session& session, const std::string& name,
+                                const KeyspaceChange& change, const MapChanged& changed) {
+  if (change.is_read_only == true && !changed.confirmations.missing.empty())
+    return fail(
+        ErrorKind::unknown,
+        "keyspace " + name + " is read-only now, but the coordinator of member " +
+            listed(changed.confirmations.missing) +
+            " has not confirmed it, and may still accept writes: run this again when it answers");
+  return keyspace_after_change(session.client(), session.clock(), changed.proposer, name,
+                               session.settings().timeout);
 }
 
 namespace {
@@ -284,15 +232,16 @@ Result<std::vector<DataCentreCount>> parse_copies_by_dc(const std::string& text)
     const size_t equals = part.find('=');
     const Result<uint64_t> copies =
         parse_number(equals == std::string::npos ? "" : part.substr(equals + 1));
-    if (equals == 0 || !copies || *copies < 1 || *copies > limits::copies_max) {
+    if (equals == 0 || !copies || *copies > limits::copies_max) {
       counts.clear();
       break;
     }
-    counts.push_back({part.substr(0, equals), static_cast<uint8_t>(*copies)});
+    if (*copies > 0) counts.push_back({part.substr(0, equals), static_cast<uint8_t>(*copies)});
   }
   if (!counts.empty()) return counts;
-  return fail(ErrorKind::invalid, "--placement " + text + ": not DC=COPIES,…, COPIES from 1 to " +
-                                      std::to_string(limits::copies_max));
+  return fail(ErrorKind::invalid, "--placement " + text +
+                                      " is not a list such as dc1=2,dc2=1, with 1 to " +
+                                      std::to_string(limits::copies_max) + " replicas in all");
 }
 
 namespace {

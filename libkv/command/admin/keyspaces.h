@@ -7,6 +7,7 @@
 #include "libkv/base/result.h"
 #include "libkv/cli/message.h"
 #include "libkv/client/client.h"
+#include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/session.h"
 #include "libkv/ring/map_change.h"
 
@@ -27,6 +28,12 @@ Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace&
 /// a coordinator has not confirmed that the keyspace is read-only.
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages);
+/// Returns the result of change_keyspace() for a change that the caller has proposed.
+Result<Report> changed_keyspace(Session& session, const std::string& name,
+                                const KeyspaceChange& change, const MapChanged& changed);
+/// Names the members that run the previous release. Errors: invalid if there is one.
+Status check_releases(Client& client, Clock& clock, Duration timeout);
+
 /// Drops it, with all its keys, and waits in the same way. Errors: the same.
 /// `id`: of the keyspace that the admin has agreed to. Another one of its name is not dropped.
 Status drop_keyspace(Session& session, const std::string& name, KeyspaceId id,

@@ -89,17 +89,67 @@ std::map<MemberNumber, size_t> slots_of(const ClusterMap& map) {
   return slots;
 }
 
+/// `words`: the action, then the members or `dc=NAME`.
+Status parse_several(const std::vector<std::string>& words, MemberChange* change) {
+  if (words.size() == 2 && words[1].starts_with("dc=") && words[1] != "dc=") {
+    change->of_dc = words[1].substr(3);
+    return {};
+  }
+  if (const Result<MemberNumber> first = member_of(words[1]); !first)
+    return refusal(first.error().what + ": give numbers with spaces between them, or dc=NAME");
+  KV_ASSIGN(change->member, member_of(words[1]));
+  for (size_t i = 2; i < words.size(); ++i) {
+    KV_ASSIGN(const MemberNumber other, member_of(words[i]));
+    if (!contains(change->members(), other)) change->also.push_back(other);
+  }
+  return {};
+}
+
+/// Gives all members of the change the state, with one map.
+Result<ClusterMap> with_states(const MemberChange& change, MemberState state, const char* verb,
+                               const ClusterMap& map) {
+  ClusterMap next = map;
+  for (const MemberNumber member : change.members()) {
+    next.epoch = map.epoch;
+    KV_ASSIGN(next, with_state(next, member, state));
+  }
+  if (!change.also.empty()) next.reason = members_text(change.members()) + verb;
+  return next;
+}
+
 /// Two changes in one.
 Result<ClusterMap> replace(const MemberChange& change, const ClusterMap& map) {
-  KV_ASSIGN(const ClusterMap joined, with_member(map, *change.newcomer));
+  KV_ASSIGN(ClusterMap joined, with_member(map, *change.newcomer));
+  joined.epoch = map.epoch;
   KV_ASSIGN(ClusterMap next, with_state(joined, change.member, MemberState::leaving));
-  next.epoch = joined.epoch;
   next.reason = "member " + std::to_string(change.newcomer->number) + " replaces member " +
                 std::to_string(change.member);
   return next;
 }
 
 }  // namespace
+
+std::vector<MemberNumber> MemberChange::members() const {
+  std::vector<MemberNumber> all = also;
+  all.insert(all.begin(), member);
+  return all;
+}
+
+Status list_members_of_dc(const ClusterMap& map, MemberChange* change) {
+  if (change->of_dc.empty()) return {};
+  const bool undoes = change->action == Action::undo;
+  for (const MemberInfo& member : map.members)
+    if (member.labels.dc == change->of_dc && member.state != MemberState::dead &&
+        (!undoes || member.state == MemberState::leaving))
+      change->also.push_back(member.number);
+  if (change->also.empty())
+    return refusal("data centre " + change->of_dc + " has no member" +
+                   (undoes ? " that is leaving" : "") + ": kv-member list shows them");
+  change->member = change->also.front();
+  change->also.erase(change->also.begin());
+  change->of_dc.clear();
+  return {};
+}
 
 Result<MemberNumber> parse_member_number(const std::string& text) {
   return member_of(text);
@@ -119,7 +169,9 @@ Result<MemberChange> parse_member_change(const std::vector<std::string>& words) 
   if (is_alone && words.size() != 1)
     return refusal(words[0] + " takes no argument, because it applies to all members");
   if (!is_alone && words.size() < 2) return refusal(words[0] + " needs a MEMBER");
-  if (!is_alone && !is_label && words.size() > 2)
+  const bool takes_several = contains(
+      std::array{Action::remove, Action::standby, Action::active, Action::undo}, action->second);
+  if (!is_alone && !is_label && !takes_several && words.size() > 2)
     return refusal(words[0] + " takes only one member");
   MemberChange change;
   change.action = action->second;
@@ -127,6 +179,8 @@ Result<MemberChange> parse_member_change(const std::vector<std::string>& words) 
     KV_TRY(parse_weight(words[1], &change));
   } else if (is_label) {
     KV_TRY(parse_labels(words, &change));
+  } else if (takes_several) {
+    KV_TRY(parse_several(words, &change));
   } else if (is_alone) {
     return change;
   } else if (change.action == Action::add || change.action == Action::replace ||
@@ -202,14 +256,13 @@ Result<ClusterMap> label_one(MemberNumber number, const Labels& labels, const Cl
 }
 
 Result<ClusterMap> label(const MemberChange& change, const ClusterMap& map) {
-  std::vector<MemberNumber> changed = change.also;
-  changed.insert(changed.begin(), change.member);
+  const std::vector<MemberNumber> changed = change.members();
   KV_TRY(check_hosts_stay_whole(changed, change.labels, map));
   ClusterMap next = map;
   for (const MemberNumber member : changed) {
+    next.epoch = map.epoch;
     KV_ASSIGN(next, label_one(member, change.labels, next));
   }
-  next.epoch = map.epoch + 1;
   if (changed.size() > 1) next.reason = "members " + listed(changed) + " have other labels";
   return next;
 }
@@ -223,16 +276,16 @@ Result<ClusterMap> apply(const MemberChange& change, const ClusterMap& map) {
     case Action::replace:
       return replace(change, map);
     case Action::remove:
-      return with_state(map, change.member, MemberState::leaving);
+      return with_states(change, MemberState::leaving, " leave", map);
     case Action::weight:
       return with_weight(map, change.member, change.weight);
     case Action::dead:
       return with_state(map, change.member, MemberState::dead);
     case Action::standby:
-      return with_state(map, change.member, MemberState::standby);
+      return with_states(change, MemberState::standby, " stand by", map);
     case Action::active:
     case Action::undo:
-      return with_state(map, change.member, MemberState::active);
+      return with_states(change, MemberState::active, " take their shares", map);
     case Action::label:
       return label(change, map);
     case Action::endpoint:

@@ -13,6 +13,8 @@
 //                        several members get the same labels in one step (label 2 5 dc=west)
 //   endpoint 2=ENDPOINT  it answers at another address
 //   pause, resume        no copies are made for moves until resume
+//
+// remove, standby, active and undo take several members, or dc=NAME for those of a data centre.
 #pragma once
 
 #include <optional>
@@ -50,8 +52,15 @@ struct MemberChange {
   std::optional<MemberInfo> newcomer;  ///< Who has introduced himself there.
   uint32_t weight = 1;
   Labels labels;                   ///< Empty ones stay as they are.
-  std::vector<MemberNumber> also;  ///< label: these get them, too.
+  std::vector<MemberNumber> also;  ///< The change applies to these, too.
+  std::string of_dc;               ///< If set, list_members_of_dc() names the members.
+
+  std::vector<MemberNumber> members() const;
 };
+
+/// Replaces `of_dc` by the members of that data centre to which the action can apply. Errors:
+/// invalid (there is none).
+Status list_members_of_dc(const ClusterMap& map, MemberChange* change);
 
 /// `words`: the action and what it is about. Errors: invalid.
 Result<MemberChange> parse_member_change(const std::vector<std::string>& words);

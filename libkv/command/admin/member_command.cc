@@ -6,16 +6,15 @@
 #include "libkv/command/admin/admin_word.h"
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/admin/differences.h"
-#include "libkv/command/admin/long_wait.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/member_change.h"
 #include "libkv/command/admin/member_guards.h"
+#include "libkv/command/admin/move_wait.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/session.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_survey.h"
-#include "libkv/command/status/findings.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/ring_svg.h"
 #include "libkv/command/text_table.h"
@@ -30,24 +29,6 @@ namespace kv {
 
 namespace {
 
-/// Counts the copies that are still to be filled. A member that answers says how many it has filled
-/// of those that it began.
-size_t unfilled(const ClusterMap& map, const std::optional<ClusterSurvey>& found) {
-  const ClusterMap shown = without_unused_placements(map);
-  const Result<MovePlan> plan = plan_moves(shown);
-  size_t left = plan ? plan->slots_moved : 0;
-  if (!found) return left;
-  const std::map<MemberNumber, size_t> begun_by = copies_begun(shown);
-  for (const MemberSurvey& member : found->members) {
-    const auto begun = begun_by.find(member.member);
-    const Report* filling = member.status ? find_at(*member.status, {"node", "filling"}) : nullptr;
-    if (begun == begun_by.end() || filling == nullptr) continue;
-    const size_t done = begun->second - std::min(begun->second, filling->as_unsigned().value_or(0));
-    left -= std::min(left, done);
-  }
-  return left;
-}
-
 constexpr const char* kAloneWarning =
     "with fewer than three members there is only one voter: if its disk is lost, the cluster map "
     "cannot change until you run kv-member vouch";
@@ -57,20 +38,6 @@ size_t staying(const ClusterMap& map) {
       std::count_if(map.members.begin(), map.members.end(), [](const MemberInfo& member) {
         return member.state == MemberState::active || member.state == MemberState::standby;
       }));
-}
-
-/// True if nothing can move any more, and only dead members' slots are left to move.
-bool only_lacks_hosts(const ClusterMap& map) {
-  std::set<MemberNumber> living;
-  for (const MemberInfo& member : map.members) {
-    if (member.state == MemberState::leaving) return false;
-    if (member.state != MemberState::dead) living.insert(member.number);
-  }
-  const auto is_short = [&map](const Placement& placement) {
-    return is_used(map, placement) && !shortage_text(map, placement).empty();
-  };
-  return std::ranges::any_of(map.placements, is_short) && !map.moves_paused &&
-         moves_left(map).slots == 0 && !begin_moves(map, living).next;
 }
 
 class MemberCommand {
@@ -101,7 +68,9 @@ class MemberCommand {
       return accept_present(wanted, held.map);
     if (options_.if_absent) KV_TRY(check_never_was_member(session_, held.map, wanted.member));
     if (!wanted.endpoint.empty()) KV_TRY(meet(&wanted, held.map, deadline));
-    if (wanted.action == MemberChange::Action::undo) KV_TRY(check_leaves(wanted.member, held.map));
+    KV_TRY(list_members_of_dc(held.map, &wanted));
+    if (wanted.action == MemberChange::Action::undo)
+      for (const MemberNumber member : wanted.members()) KV_TRY(check_leaves(member, held.map));
     const bool gives_up = wanted.action == MemberChange::Action::dead;
     ClusterSurvey planned_on;
     if (gives_up && options_.last_copies) {
@@ -122,13 +91,12 @@ class MemberCommand {
                               keyspaces_in(held.map, dead_plan_.at_risk) +
                               " may be stored only on dead members, and are then lost");
     if (!dead_plan_.given_up.empty())
-      plan["warnings"].append("keys of " + keyspaces_in(held.map, dead_plan_.given_up) +
-                              " may be lost in " + std::to_string(dead_plan_.given_up.size()) +
-                              " partitions");
+      plan["warnings"].append("keys may be lost in " +
+                              partitions_of_keyspaces(held.map, dead_plan_.given_up));
     if (!may_go) plan["warnings"].append("this is refused now: " + may_go.error().what);
     const ExitCode shown = print(messages_, options_.json ? json_line(plan) : plan_text(plan));
     if (shown != ExitCode::done || options_.dry_run) return shown;
-    KV_ASSIGN(const bool agreed, is_agreed(options_, messages_));
+    KV_ASSIGN(const bool agreed, is_agreed(options_.yes, messages_));
     if (!agreed) return ExitCode::no;
     KV_ASSIGN(const MapChanged changed,
               change_map(session_, std::move(held), messages_, [&](const ClusterMap& map) {
@@ -144,7 +112,8 @@ class MemberCommand {
                       accepted.error().what + "): run kv-member accept-loss");
     }
     if (!options_.wait) return ExitCode::done;
-    KV_TRY(check_result(wanted, wait_until_moved(changed.epoch)));
+    const ClusterMap moved = wait_until_moved(session_, changed.epoch, messages_);
+    for (const MemberNumber member : wanted.members()) KV_TRY(check_result(wanted, member, moved));
     return ExitCode::done;
   }
 
@@ -200,7 +169,7 @@ class MemberCommand {
     // It must be able to restart while its replicas move away.
     if (map.member(wanted.member)->state == MemberState::leaving)
       messages_.say("member " + std::to_string(wanted.member) + " exists, but is being removed");
-    if (options_.wait && !options_.dry_run) wait_until_moved(map.epoch);
+    if (options_.wait && !options_.dry_run) wait_until_moved(session_, map.epoch, messages_);
     return ExitCode::done;
   }
 
@@ -312,34 +281,10 @@ class MemberCommand {
         .set("members", Report::array());
   }
 
-  /// Returns the map in which nothing is left to move. `epoch`: of the change; who tells an older
-  /// map has not heard of it.
-  ClusterMap wait_until_moved(Epoch epoch) {
-    // Where the member that goes is the only one that is asked, its last map says that it is gone.
-    const auto look = [this] {
-      Result<HeldMap> held = held_map(session_);
-      return held ? held : held_map(session_, true);
-    };
-    Result<HeldMap> held = look();
-    MoveProgress progress(held ? unfilled(held->map, std::nullopt) : 0, session_.clock().now());
-    for (LongWait wait(session_.client());; wait.pause(), held = look()) {
-      const bool is_new = held && held->map.epoch >= epoch;
-      if (is_new && is_at_rest(held->map)) return std::move(held->map);
-      // New members are then awaited, which is not this command's business.
-      if (is_new && only_lacks_hosts(held->map)) {
-        for (const Placement& placement : without_unused_placements(held->map).placements)
-          if (const std::string lack = shortage_text(held->map, placement); !lack.empty())
-            messages_.say("all that can move has moved, but " + lack + ": kv-member add");
-        return std::move(held->map);
-      }
-      if (wait.is_due())
-        messages_.say(held ? remaining_in(held->map, &progress) : held.error().what);
-    }
-  }
-
   /// Fails if another change has undone this one while it was waited for.
-  static Status check_result(const MemberChange& wanted, const ClusterMap& map) {
-    const MemberInfo* member = map.member(wanted.member);
+  static Status check_result(const MemberChange& wanted, MemberNumber number,
+                             const ClusterMap& map) {
+    const MemberInfo* member = map.member(number);
     const bool is_to_go = wanted.action == MemberChange::Action::remove ||
                           wanted.action == MemberChange::Action::replace;
     const bool is_to_stand_by = wanted.action == MemberChange::Action::standby;
@@ -348,28 +293,7 @@ class MemberCommand {
                  : is_to_stand_by && member != nullptr && member->state != MemberState::standby;
     if (!stays) return {};
     return fail(ErrorKind::conflict, "another command has undone the change: member " +
-                                         std::to_string(wanted.member) + " keeps its partitions");
-  }
-
-  std::string remaining_in(const ClusterMap& map, MoveProgress* progress) {
-    const auto found = look();
-    const size_t left = unfilled(map, found);
-    std::string causes;
-    if (found) {
-      for (const MemberInfo& member : map.members)
-        if (!map.is_dead(member.number) && !is_heard(*found, member.number, "kv-node"))
-          causes += "; member " + std::to_string(member.number) +
-                    " is down, and the moves from and to it wait: start it, or, if it "
-                    "is lost, " +
-                    remedy_for_loss(*found, member.number);
-      causes += blockers_text(*found);
-    }
-    if (map.moves_paused) causes += "; moves are paused: kv-member resume";
-    std::string text = progress->tell(left, found ? copy_size(*found) : std::nullopt,
-                                      session_.clock().now(), !causes.empty());
-    if (const size_t leaving = moves_left(map).leaving; left == 0 && leaving > 0)
-      text += "; " + std::to_string(leaving) + " fallbacks still hold hints";
-    return text + causes;
+                                         std::to_string(number) + " keeps its partitions");
   }
 
   Session& session_;

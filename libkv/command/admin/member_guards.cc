@@ -6,49 +6,18 @@
 #include "libkv/command/admin/long_wait.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
-#include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/remedies.h"
 #include "libkv/ring/member_checks.h"
 
 namespace kv {
 
 namespace {
 
-struct Refills {
-  std::set<PartitionKey> partitions;
-  std::set<MemberNumber> members;
-};
-
-/// Lists the partitions that another member refills and of which this one has a copy. What only
-/// these two had is there alone. A copy with cp keys refills until it takes part in rounds again.
-Refills refills_beside(const ClusterSurvey& found, const ClusterMap& map, MemberNumber member,
-                       const std::set<PartitionKey>& given_up) {
-  Refills refills;
-  for (const auto& [number, placement, partition] : refilling_copies(found, true)) {
-    const auto other = static_cast<MemberNumber>(number);
-    const PartitionKey key{static_cast<PlacementId>(placement),
-                           static_cast<PartitionId>(partition)};
-    const PartitionRow* row = map.row(key);
-    if (other == member || map.is_dead(other) || row == nullptr || given_up.contains(key)) continue;
-    if (std::ranges::count(row->slots, member, &Slot::owner) == 0) continue;
-    refills.partitions.insert(key);
-    refills.members.insert(other);
-  }
-  return refills;
-}
-
-Status check_refills(Session& session, const ClusterMap& map, MemberNumber member,
-                     const std::set<PartitionKey>& given_up) {
+Status check_nothing_at_stake(Session& session, const ClusterMap& map, MemberNumber member,
+                              const std::set<PartitionKey>& given_up) {
   KV_ASSIGN(const ClusterSurvey found,
             survey(session.client(), session.clock(), {.timeout = session.settings().timeout}));
-  const Refills refills = refills_beside(found, map, member, given_up);
-  if (refills.partitions.empty()) return {};
-  const std::vector<MemberNumber> others(refills.members.begin(), refills.members.end());
-  return fail(ErrorKind::invalid,
-              "member " + std::to_string(member) + " may have the last copy of some keys in " +
-                  std::to_string(refills.partitions.size()) + " partitions, which member " +
-                  listed(others) + (others.size() == 1 ? " refills" : " refill") +
-                  ": start it again and wait (kv-wait --settled), or give them up with "
-                  "--last-copies");
+  return check_given_up(map, member, partitions_at_stake(found, map, member), given_up);
 }
 
 bool is_alive(Session& session, MemberNumber member) {
@@ -70,28 +39,20 @@ Status check_does_not_answer(Session& session, const ClusterMap& map, MemberNumb
   if (!answers[0] || number_at(*answers[0], {"member"}) != member ||
       text_at(*answers[0], {"gossip", "cluster"}) != map.cluster.to_hex())
     return {};
-  return fail(ErrorKind::invalid, "member " + std::to_string(member) +
-                                      " runs, although the others do not hear it: repair the "
-                                      "network, or stop the member first");
+  return fail(ErrorKind::invalid,
+              "member " + std::to_string(member) +
+                  " runs, although the others do not hear it: repair the network");
 }
 
 }  // namespace
 
-std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& found, const ClusterMap& map,
-                                           MemberNumber member) {
-  Refills refills = refills_beside(found, map, member, {});
-  refills.partitions.merge(last_copies_at(map, member));
-  return std::move(refills.partitions);
-}
-
 Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member,
                     const std::set<PartitionKey>& given_up, Instant deadline) {
   const std::string number = std::to_string(member);
-  KV_TRY(check_last_copies(map, member, given_up));
-  KV_TRY(check_refills(session, map, member, given_up));
+  KV_TRY(check_nothing_at_stake(session, map, member, given_up));
   const std::string refusal =
-      "member " + number +
-      " is alive: stop it first, or move its data away with kv-member remove " + number;
+      "member " + number + " is alive: to move its data away while it runs, use kv-member remove " +
+      number;
   // One that was stopped just now is still held to be alive.
   bool has_waited = false;
   for (; is_alive(session, member); has_waited = true) {
@@ -99,7 +60,7 @@ Status check_is_off(Session& session, const ClusterMap& map, MemberNumber member
     LongWait(session.client()).pause();
   }
   // During the wait, another member may have learnt that it lost its data.
-  if (has_waited) KV_TRY(check_refills(session, map, member, given_up));
+  if (has_waited) KV_TRY(check_nothing_at_stake(session, map, member, given_up));
   KV_TRY(check_does_not_answer(session, map, member));
   return check_voters_remain(map, member);
 }

@@ -7,15 +7,9 @@
 #include <set>
 
 #include "libkv/command/session.h"
-#include "libkv/command/status/cluster_survey.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
-
-/// Returns the partitions that may lose keys if the member is declared dead: those of which it has
-/// the last copy, and those that another member refills.
-std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& found, const ClusterMap& map,
-                                           MemberNumber member);
 
 /// Refuses to give up a member that is alive until `deadline`, is needed for a majority of the
 /// voters, or may have the last copy of a partition that is not in `given_up`.

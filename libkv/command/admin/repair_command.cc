@@ -267,15 +267,6 @@ ExitCode run_repair(const RepairOptions& options, const ClientFlags& flags,
   return code ? *code : tell_failure(messages, code.error());
 }
 
-Status prove_equal(Session& session, const std::string& keyspace, const Messages& messages) {
-  RepairOptions options;
-  options.keyspace = keyspace;
-  const Result<ExitCode> code = RepairNow(session, options, messages).run();
-  // A single copy has nothing to be compared with.
-  if (!code && code.error().kind != ErrorKind::not_found) return fail(code.error());
-  return {};
-}
-
 std::optional<double> seconds_since_proven_equal(Session& session, const std::string& keyspace,
                                                  uint64_t partition, const Messages& messages) {
   RepairOptions options;

@@ -24,10 +24,6 @@ struct RepairOptions {
 ExitCode run_repair(const RepairOptions& options, const ClientFlags& flags,
                     const Messages& messages);
 
-/// Returns once all copies of the keyspace's partitions at members that are not dead were proven
-/// equal. Errors: unavailable.
-Status prove_equal(Session& session, const std::string& keyspace, const Messages& messages);
-
 /// Returns nothing if the partition's copies were never found equal, or if nobody tells.
 std::optional<double> seconds_since_proven_equal(Session& session, const std::string& keyspace,
                                                  uint64_t partition, const Messages& messages);

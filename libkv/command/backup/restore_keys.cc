@@ -85,11 +85,11 @@ class Restore {
       : session_(session),
         options_(options),
         messages_(messages),
-        puts_(session.client(), {},
+        puts_(session.client(),
               [this](const RestoredPointer& key, const ClientReply& reply) {
                 take_put(*key, std::get<msg::PutDone>(reply));
               }),
-        gets_(session.client(), {},
+        gets_(session.client(),
               [this](const RestoredPointer& key, const ClientReply& reply) {
                 take_get(key, std::get<msg::GetDone>(reply));
               }),
@@ -176,8 +176,7 @@ class Restore {
     msg::ClientGet get = session_.request<msg::ClientGet>();
     get.key = dumped.key;
     get.strict = options_.strict;
-    // Assumes that the stored value is as large as the dumped one.
-    const size_t bytes = 2 * dumped.bytes() + 200;
+    const size_t bytes = dumped.bytes();
     gets_.add(std::make_shared<Restored>(Restored{number, std::move(dumped), 0, std::nullopt}),
               std::move(get), bytes);
   }
@@ -240,7 +239,6 @@ class Restore {
 
   msg::ClientPut new_put(const Restored& key) {
     msg::ClientPut put = session_.request<msg::ClientPut>();
-    put.put = session_.client().next_put_id();
     put.key = key.dumped.key;
     put.w = options_.w.count;
     put.strict = options_.strict;
@@ -250,7 +248,7 @@ class Restore {
   void remove(const RestoredPointer& key) {
     msg::ClientPut put = new_put(*key);
     put.tombstone = true;
-    puts_.add(key, std::move(put), key->dumped.key.size() + 200);
+    puts_.add(key, std::move(put));
   }
 
   void put(const RestoredPointer& key, const Record& there) {
@@ -270,7 +268,7 @@ class Restore {
         put.mode = PutMode::over_context;
         put.context = there.context;
       }
-      puts_.add(key, std::move(put), key->dumped.key.size() + sibling.value.size() + 200);
+      puts_.add(key, std::move(put));
     }
   }
 

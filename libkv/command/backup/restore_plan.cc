@@ -13,7 +13,7 @@ namespace {
 
 WantedKeyspace settings_in(const ClusterMap& map, const std::string& name) {
   const Keyspace& keyspace = *map.keyspace(name);
-  const Placement placement = after_raise(*map.placement(keyspace.placement));
+  const Placement placement = final_placement(*map.placement(keyspace.placement));
   WantedKeyspace wanted{.name = name,
                         .n = placement.n,
                         .ttl = keyspace.ttl,

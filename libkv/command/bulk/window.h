@@ -1,118 +1,92 @@
-// Many requests in flight, their outcomes in the order in which they were started: what a command
-// does that works through a long list. Bounded in number and in bytes, and slowed where the
-// client's own window is full.
+// A pipeline (client/pipeline.h) for a command that works through a long list. Its calls block, and
+// hand each reply to a callback with the request's tag, in the order of the requests.
 //
 // Not thread-safe.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
 #include <deque>
 #include <functional>
-#include <optional>
 #include <utility>
 
+#include <poll.h>
+
 #include "libkv/cli/byte_source.h"
-#include "libkv/client/client.h"
+#include "libkv/client/pipeline.h"
 
 namespace kv {
-
-struct WindowBounds {
-  size_t requests_max = 2048;
-  size_t bytes_max = 8u << 20;
-};
-/// Bounds for gets, whose answers may be large without notice.
-inline constexpr WindowBounds kGetBounds{.requests_max = 256};
-
-/// Estimates the size of a get that is under way, so that values not seen yet are bounded in bytes:
-/// as large as the largest so far. The first get goes alone.
-class ExpectedBytes {
- public:
-  void saw(uint64_t value_bytes) {
-    largest_ = std::max(largest_, value_bytes + kLeast);
-    any_ = true;
-  }
-  uint64_t value() const { return any_ ? largest_ : kGetBounds.bytes_max; }
-
- private:
-  static constexpr uint64_t kLeast = 4096;
-  uint64_t largest_ = kLeast;
-  bool any_ = false;
-};
 
 template <typename Tag>
 class Window {
  public:
-  using Bounds = WindowBounds;
   using Outcome = std::function<void(const Tag&, const ClientReply&)>;
 
-  Window(Client& client, Bounds bounds, Outcome outcome)
-      : client_(client), bounds_(bounds), outcome_(std::move(outcome)) {}
+  Window(Client& client, Outcome outcome)
+      : client_(client),
+        pipeline_(Pipeline::open(client, {.queue = {.first_gets = 1}})),
+        outcome_(std::move(outcome)) {}
 
-  /// Starts a request; waits for earlier ones where the window is full.
-  void add(Tag tag, ClientMessage message, size_t bytes) {
-    while (!has_room(bytes)) turn();
-    bytes_ += bytes;
-    const uint64_t number = first_ + entries_.size();
-    entries_.push_back({std::move(tag), std::nullopt, bytes});
-    client_.start(std::move(message), [this, number](ClientReply reply) {
-      entries_[number - first_].reply = std::move(reply);
-    });
-    // Sends in batches, and takes what has come, without waiting.
-    if ((number + 1) % 64 == 0) {
-      client_.turn(Duration::zero());
-      hand_out();
-    }
+  /// Adds a request, and first waits for earlier ones if there are too many. A put gets its id.
+  /// `tag_bytes` is the size of any values that only the tag holds.
+  void add(Tag tag, ClientMessage request, size_t tag_bytes = 0) {
+    constexpr unsigned kRequestsPerTurn = 64;
+    pipeline_->expect_more(true);
+    while (!pipeline_->has_room()) turn(100ms);
+    tags_.push_back(std::move(tag));
+    pipeline_->add(std::move(request), tag_bytes);
+    if (++added_ % kRequestsPerTurn == 0) turn({});
   }
-  /// Goes on with those in flight until the descriptor can be read, or none is left.
+  /// Works until the descriptor can be read, or no request is left.
   void work_until_readable(int descriptor) {
-    while (!entries_.empty() && !is_readable(descriptor)) {
-      client_.turn(1s, descriptor);
-      hand_out();
-    }
+    // The producer of so many requests is most likely just refilling its pipe. But one that stays
+    // slow must not keep them waiting.
+    constexpr size_t kBusyRequests = 1024;
+    constexpr int kRefillMilliseconds = 5;
+    const bool waits = tags_.size() >= kBusyRequests && client_.now() - paused_at_ < 100ms;
+    pollfd input{.fd = descriptor, .events = POLLIN, .revents = 0};
+    if (::poll(&input, 1, waits ? kRefillMilliseconds : 0) > 0) return;
+    paused_at_ = client_.now();
+    pipeline_->expect_more(false);
+    while (!empty() && !is_readable(descriptor)) turn(1s, descriptor);
   }
-  /// Goes on with those in flight while the condition holds.
-  template <typename Condition>
-  void work_while(Condition holds) {
-    while (!entries_.empty() && holds()) turn();
+  /// Waits for the outcomes of all writes of this key.
+  void finish_writes_of(BytesView key) {
+    pipeline_->expect_more(false);
+    while (pipeline_->has_write_of(key)) turn(100ms);
   }
-  /// Waits for all.
+  /// Gives this outcome to all requests that have not been sent.
+  void refuse_rest(Answer answer, std::string detail) {
+    pipeline_->refuse_rest(answer, std::move(detail));
+  }
   void finish() {
-    while (!entries_.empty()) turn();
+    pipeline_->expect_more(false);
+    while (!empty()) turn(100ms);
   }
-  size_t in_flight() const { return entries_.size(); }
+  bool empty() const { return tags_.empty(); }
 
  private:
-  struct Entry {
-    Tag tag;
-    std::optional<ClientReply> reply;
-    size_t bytes;
-  };
-
-  bool has_room(size_t bytes) const {
-    return entries_.empty() || (client_.waiting() == 0 && entries_.size() < bounds_.requests_max &&
-                                bytes_ + bytes <= bounds_.bytes_max);
-  }
-  void turn() {
-    client_.turn(100ms);
+  void turn(Duration limit, int descriptor = -1) {
+    // Another user of the client may have received replies in its own turns.
+    if (hand_out()) limit = {};
+    client_.turn(limit, descriptor);
     hand_out();
   }
-  void hand_out() {
-    while (!entries_.empty() && entries_.front().reply) {
-      const Entry entry = std::move(entries_.front());
-      entries_.pop_front();
-      ++first_;
-      bytes_ -= entry.bytes;
-      outcome_(entry.tag, *entry.reply);
+  /// Returns true if there was any reply.
+  bool hand_out() {
+    const size_t before = tags_.size();
+    while (const std::optional<RunQueue::Done> done = pipeline_->take()) {
+      const Tag tag = std::move(tags_.front());
+      tags_.pop_front();
+      outcome_(tag, done->reply);
     }
+    return tags_.size() < before;
   }
 
   Client& client_;
-  const Bounds bounds_;
+  const std::shared_ptr<Pipeline> pipeline_;
   const Outcome outcome_;
-  std::deque<Entry> entries_;
-  uint64_t first_ = 0;
-  size_t bytes_ = 0;
+  std::deque<Tag> tags_;
+  unsigned added_ = 0;
+  Instant paused_at_{};  ///< When the input last counted as paused.
 };
 
 }  // namespace kv

@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <memory>
-#include <unordered_set>
 #include <utility>
 
 #include <poll.h>
@@ -25,6 +24,8 @@ namespace kv {
 namespace {
 
 constexpr uint64_t kMessagesMax = 10;
+/// While no coordinator has answered, one more is asked after so many records.
+constexpr uint64_t kRecordsPerProbe = 2048;
 
 /// What is kept of a record until its outcome is known: shared with the request under way.
 struct Sent {
@@ -58,7 +59,7 @@ class BulkPut {
         reader_(reader),
         options_(options),
         messages_(messages),
-        window_(session.client(), {},
+        window_(session.client(),
                 [this](const Sent& sent, const ClientReply& reply) { take(sent, reply); }),
         began_(session.clock().now()) {}
 
@@ -176,7 +177,7 @@ class BulkPut {
       const msg::GetDone got = session_.client().get(std::move(get));
       probe_error_ = {got.answer == Answer::denied ? ErrorKind::denied : ErrorKind::unavailable,
                       got.detail};
-      next_probe_ = figures_.read + WindowBounds().requests_max;
+      next_probe_ = figures_.read + kRecordsPerProbe;
     }
     return session_.client().cluster().is_none() ? Status(fail(probe_error_)) : Status();
   }
@@ -193,7 +194,6 @@ class BulkPut {
   /// Errors: invalid (one of the record's own fields is wrong), and those of learn_cluster().
   Result<msg::ClientPut> compose_put(Sent& sent, const KeyValue& record) {
     msg::ClientPut put = session_.request<msg::ClientPut>();
-    put.put = session_.client().next_put_id();
     put.key = sent.key;
     put.value = sent.value;
     put.tombstone = options_.tombstones;
@@ -223,25 +223,20 @@ class BulkPut {
       refuse(sent, put.error().what, exit_code_of(put.error().kind));
       return settled();
     }
-    const size_t bytes = put->key.size() + put->value.size() + 200;
-    // Two puts of one key must not overtake each other: the later record wins.
-    if (options_.mode != PutMode::sibling && !options_.tombstones) {
-      const uint64_t key = hash64(sent.key.view());
-      window_.work_while([&] { return keys_in_flight_.contains(key); });
-      if (sent.mode == PutMode::sibling && rejects_ && rejects_->will_replace(record.key)) {
+    if (sent.mode == PutMode::sibling && options_.mode != PutMode::sibling && rejects_) {
+      window_.finish_writes_of(record.key);
+      if (rejects_->will_replace(record.key)) {
         window_.finish();
         refuse(sent, kBehindRejectText,
                figures_.code == ExitCode::done ? ExitCode::usage : figures_.code);
         return settled();
       }
-      keys_in_flight_.insert(key);
     }
-    window_.add(std::move(sent), std::move(*put), bytes);
+    window_.add(std::move(sent), std::move(*put));
   }
 
   void take(const Sent& sent, const ClientReply& reply) {
     const auto& done = std::get<msg::PutDone>(reply);
-    keys_in_flight_.erase(hash64(sent.key.view()));
     if (done.answer == Answer::ok) {
       ++figures_.stored;
       if (rejects_)
@@ -345,7 +340,6 @@ class BulkPut {
   Window<Sent> window_;
   std::unique_ptr<ResumeFile> resume_;
   std::unique_ptr<RejectsFile> rejects_;
-  std::unordered_set<uint64_t> keys_in_flight_;  ///< Their hashes.
   RecordFields fields_{options_.keeps_expiry, [this] { return cluster_time_at_start(); }};
   std::optional<WallTime> began_at_;
   uint64_t next_probe_ = 0;  ///< The number of the record at which the cluster is asked again.

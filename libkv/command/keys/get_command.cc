@@ -142,7 +142,6 @@ class Get {
     };
     const auto take = [&](const std::string& key, const ClientReply& reply) {
       const auto& done = std::get<msg::GetDone>(reply);
-      expected_bytes_.saw(done.record.value_bytes());
       if (!is_answered(key, done)) {
         const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
         if (!is_missing) leave_out(key);
@@ -155,18 +154,18 @@ class Get {
       }
       seen_ = done.record.context;
     };
-    Window<std::string> window(session_.client(), kGetBounds, take);
+    Window<std::string> window(session_.client(), take);
     std::vector<std::string> together;
     const auto wait_for = [&](int input) {
       window.work_until_readable(input);
       // Whoever gives keys one by one wants to see their values.
-      if (window.in_flight() == 0) {
+      if (window.empty()) {
         if (const Status flushed = output_.flush(); !flushed) note("", flushed.error());
       }
     };
     const auto ask = [&](BytesView key) {
       if (!options_.snapshot) {
-        window.add(std::string(key), request_for(key), key.size() + expected_bytes_.value());
+        window.add(std::string(key), request_for(key));
       } else if (together.size() <= limits::transaction_keys_max) {
         together.emplace_back(key);
       }
@@ -236,7 +235,6 @@ class Get {
   Output output_;
   std::optional<CausalContext> seen_;  ///< Of what was shown, or is not there.
   ExitCode code_ = ExitCode::done;
-  ExpectedBytes expected_bytes_;
 };
 
 Status check(const GetOptions& options) {

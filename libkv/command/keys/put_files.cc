@@ -68,7 +68,7 @@ class PutFiles {
         options_(options),
         condition_(condition),
         messages_(messages),
-        window_(session.client(), {},
+        window_(session.client(),
                 [this](const Sent& sent, const ClientReply& reply) {
                   take(sent, std::get<msg::PutDone>(reply));
                 }),
@@ -151,7 +151,6 @@ class PutFiles {
     if (may_meet_ && !keys_.insert(key).second)
       return tell(path, {ErrorKind::invalid, "another file has this key already: left out"});
     msg::ClientPut put = session_.request<msg::ClientPut>();
-    put.put = session_.client().next_put_id();
     put.key = SharedBytes(key);
     put.value = SharedBytes(std::move(value));
     set_expiry(options_.expiry, &put);
@@ -159,8 +158,7 @@ class PutFiles {
     put.strict = options_.strict;
     condition_.set_on(&put);
     Sent sent{path, put.value.size()};
-    const size_t bytes = put.key.size() + put.value.size() + 200;
-    window_.add(std::move(sent), std::move(put), bytes);
+    window_.add(std::move(sent), std::move(put));
     const Instant now = session_.clock().now();
     if (!options_.is_quiet && progress_.is_due(now)) progress_.show(summary(), now);
   }

@@ -25,7 +25,8 @@ struct Sight {
   friend auto operator<=>(const Sight&, const Sight&) = default;
 };
 
-/// Returns the keyspace's `n`, `r` or `w` at this moment: while N rises, that of the present step.
+/// Returns the keyspace's `n`, `r` or `w` at this moment: while N changes, that of the present
+/// step.
 uint64_t present(const Report& keyspace, const std::string& which) {
   return number_at(keyspace, {"now", which}, number_at(keyspace, {which}));
 }
@@ -158,10 +159,13 @@ class OutageJudge {
   std::optional<QuorumRule> rule_for(const Sight& sight, const RowState& row,
                                      const Report& keyspace, const std::string& which) {
     const std::string quorum = text_at(keyspace, {which + "_quorum"});
-    if (quorum.empty()) return QuorumRule(row.slots.size(), present(keyspace, which));
+    const Access access = which == "r" ? Access::read : Access::write;
+    if (text_at(keyspace, {"kind"}) == "cp") return QuorumRule(register_quorum(row.slots));
+    if (quorum.empty())
+      return rule_by_number(Quorum::keyspace, present(keyspace, which), access, row.slots);
     const uint32_t own = KV_PLANTED(judge_the_first_centre) ? 0 : dc_numbers_[sight.dc];
-    return rule_by_dc(quorum == to_string(Quorum::each) ? Quorum::each : Quorum::local, row.slots,
-                      [&](MemberNumber member) {
+    return rule_by_dc(quorum == to_string(Quorum::each) ? Quorum::each : Quorum::local, access,
+                      row.slots, [&](MemberNumber member) {
                         return MemberPlace{dc_number_of_[member], dc_number_of_[member] == own};
                       });
   }
@@ -171,8 +175,9 @@ class OutageJudge {
     if (keyspace.find("r_quorum") != nullptr) return rule.is_met(row.read_whole);
     // Fallbacks and replicas that refill count, but one replica must be whole. If all of them
     // refill, the read takes what they have.
-    const bool all_are_up = static_cast<size_t>(std::popcount(row.read)) == row.slots.size();
-    return (row.read_whole != 0 || all_are_up) && rule.is_met(row.read, row.fallbacks);
+    const bool all_are_up = (row.read & rule.slots()) == rule.slots();
+    return ((row.read_whole & rule.slots()) != 0 || all_are_up) &&
+           rule.is_met(row.read, row.fallbacks);
   }
 
   static bool serves_ap_writes(const RowState& row, const Report& keyspace,
@@ -182,8 +187,8 @@ class OutageJudge {
     if (flag_at(keyspace, {"strict"})) return (judged & row.whole) != 0 && rule.is_met(judged);
     if (keyspace.find("w_quorum") != nullptr) return rule.is_met(row.with_room);
     // A fallback replaces only a replica that answers no reads, and only if fewer than W do.
-    const auto read = static_cast<size_t>(std::popcount(row.read));
-    const size_t replaceable = read < rule.needed() ? row.slots.size() - read : 0;
+    const size_t read = rule.reached(row.read);
+    const size_t replaceable = read < rule.needed() ? rule.reached(rule.slots()) - read : 0;
     return rule.is_met(row.with_room, std::min(row.fallbacks_with_room, replaceable));
   }
 
@@ -217,7 +222,7 @@ class OutageJudge {
 
 }  // namespace
 
-std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber stopped) {
+OutagesByDc outages(const ClusterSurvey& survey, MemberNumber stopped) {
   const MemberSet absent = stopped != 0 ? unreliable_without(survey, stopped) : MemberSet();
   MemberSet up = serving_members(survey);
   for (const MemberNumber member : absent) up.erase(member);
@@ -239,7 +244,7 @@ std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber 
       sights.insert(sight_of(survey, *member, up));
   if (sights.empty()) sights.insert({stopped != 0 ? dc_of(survey, stopped) : home_dc(survey), up});
   OutageJudge judge(survey);
-  std::map<std::string, Outage> by_dc;
+  OutagesByDc by_dc;
   for (const Sight& sight : sights) {
     const Outage outage = judge.judge(sight);
     Outage& best = by_dc.try_emplace(sight.dc, outage).first->second;

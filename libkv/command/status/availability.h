@@ -20,11 +20,13 @@ struct Outage {
   friend bool operator==(const Outage&, const Outage&) = default;
 };
 
+using OutagesByDc = std::map<std::string, Outage>;
+
 /// Returns an entry for each data centre in which a coordinator runs. The clients of the others
 /// must turn elsewhere, so those have an entry only for the keyspaces that no other centre serves.
 /// A centre is judged by its best coordinator, among those that the settings name if there are any.
 /// If `stopped` is not 0, the result is for the cluster without that member.
-std::map<std::string, Outage> outages(const ClusterSurvey& survey, MemberNumber stopped = 0);
+OutagesByDc outages(const ClusterSurvey& survey, MemberNumber stopped = 0);
 
 /// Returns the partitions in which the member may have the only copy of an acknowledged put.
 std::set<uint64_t> sole_copies(const ClusterSurvey& survey, MemberNumber member);

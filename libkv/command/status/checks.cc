@@ -66,6 +66,7 @@ constexpr auto kStatusChecks = std::to_array<Check>({
     {"damage", check_damage, "Data is corrupt"},
     {"node-silent", check_silent_nodes, "Members cannot reach each other"},
     {"work-held-up", check_held_up_work, "The cluster stays degraded", blocked},
+    {"n-changes", check_changes_of_n, "A move is stuck", blocked},
     {"release-differs", check_mixed_releases, "Members differ"},
 });
 
@@ -78,8 +79,9 @@ constexpr auto kStopChecks = std::to_array<Check>({
 
 }  // namespace
 
-Inspection::Inspection(const ClusterSurvey& inspected, MemberNumber to_stop)
-    : survey(inspected), stopped(to_stop) {
+Inspection::Inspection(const ClusterSurvey& inspected, MemberNumber to_stop,
+                       const OutagesByDc& judged)
+    : survey(inspected), stopped(to_stop), outages(judged) {
   for (const MemberSurvey& member : survey.members)
     if (!is_declared_dead(survey, member.member)) living_.push_back(&member);
 }
@@ -125,13 +127,13 @@ std::span<const Check> stop_checks() {
   return kStopChecks;
 }
 
-std::vector<Finding> findings(const ClusterSurvey& survey) {
-  return Inspection(survey, 0).run(kStatusChecks);
+std::vector<Finding> findings(const ClusterSurvey& survey, const OutagesByDc& outages) {
+  return Inspection(survey, 0, outages).run(kStatusChecks);
 }
 
 std::vector<Finding> findings_without(const ClusterSurvey& survey, MemberNumber member,
                                       const std::vector<std::string>& spared) {
-  std::vector<Finding> found = Inspection(survey, member).run(kStopChecks);
+  std::vector<Finding> found = Inspection(survey, member, outages(survey, member)).run(kStopChecks);
   for (Finding& each : found) {
     if (each.check->run != check_outages || !contains(spared, each.dc)) continue;
     each.severity = Severity::notice;

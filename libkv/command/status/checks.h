@@ -14,8 +14,9 @@ class Inspection {
  public:
   const ClusterSurvey& survey;
   const MemberNumber stopped;  ///< The member that is to be stopped, or 0.
+  const OutagesByDc& outages;
 
-  Inspection(const ClusterSurvey& inspected, MemberNumber to_stop);
+  Inspection(const ClusterSurvey& inspected, MemberNumber to_stop, const OutagesByDc& judged);
   std::vector<Finding> run(std::span<const Check> checks);
 
   /// Returns the members that were not declared dead.
@@ -44,6 +45,7 @@ void check_absent_voters(Inspection& in);
 void check_unconfirmed_starts(Inspection& in);
 void check_lost_data(Inspection& in);
 void check_shortages(Inspection& in);
+void check_changes_of_n(Inspection& in);
 
 // checks_of_network.cc
 void check_hard_to_reach(Inspection& in);

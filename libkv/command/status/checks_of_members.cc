@@ -48,14 +48,28 @@ bool holds_up_moves(const ClusterSurvey& survey, const MemberSurvey& member) {
   return false;
 }
 
+/// Each step of a change of N needs all members that hold the keyspace.
+bool holds_up_change_of_n(const ClusterSurvey& survey, const MemberSurvey& member) {
+  if (member.node().answered && member.repair().answered) return false;
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"})) {
+    if (keyspace.find("now") == nullptr) continue;
+    for (const Report& placement : elements_at(survey.ring, {"placements"}))
+      if (number_at(placement, {"placement"}) == number_at(keyspace, {"placement"}))
+        for (const PartitionRow& row : table_of_report(placement).table)
+          if (std::ranges::count(row.slots, member.member, &Slot::owner) > 0) return true;
+  }
+  return false;
+}
+
 /// Adds what waits for the finding's members to its evidence. That makes it a trouble.
 Finding with_held_up_work(const ClusterSurvey& survey, Finding finding) {
   std::set<MemberNumber> refilling;
-  bool purges = false, moves = false;
+  bool purges = false, moves = false, change_of_n = false;
   for (const MemberNumber member : finding.members) {
     for (const MemberNumber other : refills_that_need(survey, member)) refilling.insert(other);
     purges = purges || holds_up_purges(survey, member);
     moves = moves || holds_up_moves(survey, surveyed(survey, member));
+    change_of_n = change_of_n || holds_up_change_of_n(survey, surveyed(survey, member));
   }
   finding.is_trouble = false;
   const auto add_if = [&finding](bool holds, const std::string& effect) {
@@ -66,6 +80,7 @@ Finding with_held_up_work(const ClusterSurvey& survey, Finding finding) {
   add_if(!refilling.empty(),
          members_text({refilling.begin(), refilling.end()}) + " cannot finish refilling");
   add_if(moves, "moves wait for it");
+  add_if(change_of_n, "the change of N waits");
   add_if(purges, "deleted and expired keys are not purged");
   return finding;
 }

@@ -10,6 +10,8 @@
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/reported_map.h"
+#include "libkv/ring/raise_copies.h"
+#include "libkv/ring/ring_report.h"
 #include "libkv/ring/shortage.h"
 
 namespace kv {
@@ -72,7 +74,7 @@ bool cannot_drop_lost_blocks(const ClusterSurvey& survey, const KnownLosses& los
 
 void check_outages(Inspection& in) {
   const bool names_dc = has_several_dcs(in.survey);
-  for (const auto& [dc, outage] : outages(in.survey, in.stopped)) {
+  for (const auto& [dc, outage] : in.outages) {
     if (outage.count() == 0) continue;
     Finding finding{.severity = Severity::failing, .is_trouble = false, .dc = dc};
     finding.partitions = outage.reads;
@@ -208,6 +210,36 @@ void check_lost_data(Inspection& in) {
          "put back any data directory that is missing, or, if the disks are dead, run kv-member "
          "accept-loss",
          cannot_drop_lost_blocks(in.survey, losses) ? in.own_recipe() : "kv-member accept-loss"});
+}
+
+void check_changes_of_n(Inspection& in) {
+  const std::optional<ClusterMap> map = map_of_report(in.survey.ring);
+  if (!map) return;
+  for (const Placement& placement : map->placements) {
+    const auto keyspace = std::ranges::find(map->keyspaces, placement.id, &Keyspace::placement);
+    if (placement.target_n == 0 || keyspace == map->keyspaces.end()) continue;
+    Finding finding{.evidence = change_of_n_text(*map, placement),
+                    .cure = "kv-wait --settled waits for that",
+                    .severity = Severity::notice,
+                    .is_trouble = false};
+    for (const MemberSurvey* member : in.living())
+      if (has_full_disk(in.survey, member->member) && member->node().filling > 0U)
+        finding.members.push_back(member->member);
+    if (!finding.members.empty()) {
+      finding.evidence += ", and a full disk keeps " + members_text(finding.members) +
+                          " from storing the writes of the others";
+      finding.cure = "free some space there";
+      finding.severity = Severity::degraded;
+      finding.is_trouble = true;
+    }
+    if (placement.target_n != placement.n)
+      finding.cure +=
+          ", or cancel the remaining steps with " +
+          alter_command_text(keyspace->name, placement.n,
+                             placement.target_counts.empty() ? placement.target_counts
+                                                             : present_counts(*map, placement));
+    in.add(std::move(finding));
+  }
 }
 
 /// The keyspaces that lack the same hosts share a finding.

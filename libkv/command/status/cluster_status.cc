@@ -158,10 +158,11 @@ Report outage_report(const ClusterSurvey& survey, const Outage& outage, Report r
   return report;
 }
 
-Report verdict_of(const ClusterSurvey& survey, const std::vector<Finding>& found) {
+Report verdict_of(const ClusterSurvey& survey, OutagesByDc judged,
+                  const std::vector<Finding>& found) {
   Outage all;
   Report by_dc = Report::array();
-  for (auto& [dc, outage] : outages(survey)) {
+  for (auto& [dc, outage] : judged) {
     by_dc.append(outage_report(survey, outage, Report::object().set("dc", dc)));
     all.reads.merge(outage.reads);
     all.writes.merge(outage.writes);
@@ -193,8 +194,9 @@ Report status_of(const ClusterSurvey& survey) {
   const Report* mapped = survey.ring.find("members");
   for (size_t i = 0; i < survey.members.size(); ++i)
     members.append(member_row(survey, survey.members[i], mapped->elements()[i]));
-  const std::vector<Finding> found = findings(survey);
-  status.set("verdict", verdict_of(survey, found));
+  OutagesByDc judged = outages(survey);
+  const std::vector<Finding> found = findings(survey, judged);
+  status.set("verdict", verdict_of(survey, std::move(judged), found));
   status.set("members", std::move(members));
   status.set("disagreements", list_of(disagreements(survey)));
   status.set("purge_waits", list_of(purge_waits(survey)));

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "libkv/command/status/cluster_survey.h"
+#include "libkv/command/status/availability.h"
 
 namespace kv {
 
@@ -49,8 +49,9 @@ struct Finding {
   std::string text() const { return cure.empty() ? evidence : evidence + ": " + cure; }
 };
 
-/// Returns the findings in the order in which they are to be cured.
-std::vector<Finding> findings(const ClusterSurvey& survey);
+/// Returns the findings in the order in which they are to be cured. Only the findings about
+/// failing requests depend on `outages`.
+std::vector<Finding> findings(const ClusterSurvey& survey, const OutagesByDc& outages = {});
 /// Returns what speaks against stopping the member. A notice does not forbid it. An outage of one
 /// of the `spared` data centres is only a notice.
 std::vector<Finding> findings_without(const ClusterSurvey& survey, MemberNumber member,

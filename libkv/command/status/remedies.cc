@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <utility>
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
@@ -29,20 +28,6 @@ bool has_lost_vote(const ClusterSurvey& survey, const GossipReport& gossip) {
          (gossip.epoch == 0U || gossip.epoch == number_at(survey.ring, {"epoch"}));
 }
 
-/// Returns true if `kv-member dead` needs --last-copies.
-bool may_have_last_copies(const ClusterSurvey& survey, MemberNumber member) {
-  const std::optional<ClusterMap> map = map_of_report(survey.ring);
-  if (!map) return false;
-  for (const auto& [other, placement, partition] : refilling_copies(survey, true)) {
-    const PartitionRow* row =
-        map->row({static_cast<PlacementId>(placement), static_cast<PartitionId>(partition)});
-    if (other != member && !map->is_dead(static_cast<MemberNumber>(other)) && row != nullptr &&
-        std::ranges::count(row->slots, member, &Slot::owner) > 0)
-      return true;
-  }
-  return !last_copies_at(*map, member).empty();
-}
-
 bool succeeds_a_dead_member(const ClusterMap& map, MemberNumber member) {
   for (const Placement& placement : map.placements)
     for (const PartitionRow& row : placement.table)
@@ -55,10 +40,7 @@ size_t count_missing_hosts(const ClusterMap& map) {
   size_t hosts = 0;
   for (const Placement& placement : map.placements) {
     if (!is_used(map, placement)) continue;
-    Placement wanted;
-    wanted.n = placement.final_n();
-    wanted.counts = placement.target_n != 0 ? placement.target_counts : placement.counts;
-    for (const Shortage& shortage : shortages(wanted, map.active_members()))
+    for (const Shortage& shortage : shortages(final_placement(placement), map.active_members()))
       hosts += shortage.hosts;
   }
   return hosts;
@@ -150,13 +132,28 @@ std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {
   return barred;
 }
 
+std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& survey, const ClusterMap& map,
+                                           MemberNumber member) {
+  std::set<PartitionKey> keys = last_copies_at(map, member);
+  for (const auto& [other, placement, partition] : refilling_copies(survey, true)) {
+    const PartitionKey key{static_cast<PlacementId>(placement),
+                           static_cast<PartitionId>(partition)};
+    const PartitionRow* row = map.row(key);
+    if (other != member && !map.is_dead(static_cast<MemberNumber>(other)) && row != nullptr &&
+        std::ranges::count(row->slots, member, &Slot::owner) > 0)
+      keys.insert(key);
+  }
+  return keys;
+}
+
 std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member) {
   const std::string dead = "kv-member dead " + std::to_string(member);
   if (KV_PLANTED(advise_without_trying)) return dead;
   const auto& voters = elements_at(survey.ring, {"voters"});
   const size_t lost = barred_voters(survey).size() + (contains(voters, Report(member)) ? 1 : 0);
   if (2 * lost >= voters.size()) return recipe("The voters have lost their majority");
-  return may_have_last_copies(survey, member) ? dead + " --last-copies" : dead;
+  const std::optional<ClusterMap> map = map_of_report(survey.ring);
+  return map && !partitions_at_stake(survey, *map, member).empty() ? dead + " --last-copies" : dead;
 }
 
 std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber member) {
@@ -194,7 +191,8 @@ std::string remedy_by_new_member() {
 std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::string& keyspace) {
   const std::optional<ClusterMap> map = map_of_report(survey.ring);
   if (!map || map->keyspace(keyspace) == nullptr) return "";
-  Placement wanted = after_raise(*map->placement(map->keyspace(keyspace)->placement));
+  Placement wanted = final_placement(*map->placement(map->keyspace(keyspace)->placement));
+  const bool is_by_dc = !wanted.counts.empty();
   for (const Shortage& shortage : shortages(wanted, map->active_members())) {
     wanted.n = static_cast<uint8_t>(wanted.n - shortage.hosts);
     for (DataCentreCount& count : wanted.counts)
@@ -202,15 +200,29 @@ std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::str
         count.copies = static_cast<uint8_t>(count.copies - shortage.hosts);
   }
   std::erase_if(wanted.counts, [](const DataCentreCount& count) { return count.copies == 0; });
+  // A change that was under way may have left replicas elsewhere, which need not be given up.
+  Placement living = *map->placement(wanted.id);
+  living.counts.clear();
+  for (PartitionRow& row : living.table)
+    std::erase_if(row.slots, [&map](const Slot& slot) {
+      return map->member(slot.owner)->state != MemberState::active;
+    });
+  std::ranges::stable_sort(living.table, std::greater(),
+                           [](const PartitionRow& row) { return row.slots.size(); });
+  if (is_by_dc && !living.grows && living.table.front().slots.size() > wanted.n) {
+    wanted.counts = present_counts(*map, living);
+    wanted.n = static_cast<uint8_t>(living.table.front().slots.size());
+  }
   if (!with_changed_keyspace(*map, keyspace, {.n = wanted.n, .counts = wanted.counts}) &&
       !KV_PLANTED(advise_without_trying))
     return "";
-  std::string command = "kv-keyspace alter " + keyspace;
-  if (wanted.counts.empty()) return command + " --n " + std::to_string(wanted.n);
-  const char* separator = " --placement ";
-  for (const DataCentreCount& count : wanted.counts)
-    command += std::exchange(separator, ",") + count.dc + "=" + std::to_string(count.copies);
-  return command;
+  return alter_command_text(keyspace, wanted.n, wanted.counts);
+}
+
+std::string alter_command_text(const std::string& keyspace, uint8_t n,
+                               const std::vector<DataCentreCount>& counts) {
+  return "kv-keyspace alter " + keyspace +
+         (counts.empty() ? " --n " + std::to_string(n) : " --placement " + counts_text(counts));
 }
 
 }  // namespace kv

@@ -3,6 +3,7 @@
 // KV_CLUSTER_DIR and KV_CONFIG.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,11 @@ bool has_full_disk(const ClusterSurvey& survey, MemberNumber member);
 /// restore a majority.
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey);
 
+/// Returns the partitions that may lose keys if the member is declared dead: those of which it has
+/// the last copy, and those that another member refills.
+std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& survey, const ClusterMap& map,
+                                           MemberNumber member);
+
 /// Returns the command that gives up a member whose machine is lost, or the recipe for kv-recover
 /// if the voters have no majority without it.
 std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member);
@@ -48,7 +54,11 @@ std::string remedy_by_spare_member(const ClusterSurvey& survey);
 std::string remedy_by_new_member();
 
 /// Returns the command that lowers the keyspace's N to what the active members can hold. Empty if
-/// that is refused at present, as it is while those replicas move.
+/// that is refused.
 std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::string& keyspace);
+
+/// Returns the command that gives the keyspace these counts, or this N if there are none.
+std::string alter_command_text(const std::string& keyspace, uint8_t n,
+                               const std::vector<DataCentreCount>& counts);
 
 }  // namespace kv

@@ -40,7 +40,7 @@ void add_reported_keyspace(const Report& report, ClusterMap* map) {
   keyspace.target_w = std::exchange(keyspace.w, narrow_at<uint8_t>(report, {"now", "w"}));
   placement->target_n = wanted.n;
   placement->target_counts = wanted.counts;
-  placement->counts = counts_towards({}, wanted.counts, placement->n);
+  placement->counts.clear();
 }
 
 }  // namespace
@@ -57,6 +57,9 @@ Placement table_of_report(const Report& report) {
       const SlotStage moving =
           flag_at(slot, {"successor_is_read"}) ? SlotStage::read_new : SlotStage::write_both;
       row.slots.push_back({owner, successor, successor != 0 ? moving : SlotStage::stable});
+      if (flag_at(slot, {"dropping"}))
+        row.slots.back().stage =
+            flag_at(slot, {"is_read"}) ? SlotStage::drop_syncing : SlotStage::drop_unread;
       placement.grows = placement.grows || has_two_slots(row, owner);
     }
     row.fallbacks = numbers_at(reported, {"fallbacks"});

@@ -35,6 +35,7 @@ std::string cell_of(const Report& row, const std::map<uint64_t, std::string>& ma
     cell += marked(number_at(slot, {"owner"}));
     const uint64_t successor = number_at(slot, {"successor"});
     if (successor != 0) cell += ">" + marked(successor);
+    if (flag_at(slot, {"dropping"})) cell += ">-";
   }
   return cell;
 }
@@ -119,6 +120,17 @@ std::string keyspaces_of(const Report& ring, const Report& placement) {
   return names;
 }
 
+/// Returns ` (falling to 3)` while N changes.
+std::string target_text(const Report& ring, const Report& placement) {
+  const uint64_t n = number_at(placement, {"n"});
+  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
+    const uint64_t target = number_at(keyspace, {"n"}, n);
+    if (number_at(keyspace, {"placement"}) == number_at(placement, {"placement"}) && target != n)
+      return (target < n ? " (falling to " : " (rising to ") + std::to_string(target) + ")";
+  }
+  return "";
+}
+
 }  // namespace
 
 Report ring_in_use(Report ring) {
@@ -135,7 +147,8 @@ std::string ring_text(const Report& ring, size_t columns) {
                     "\n";
   for (const Report& placement : elements_at(ring, {"placements"})) {
     const uint64_t n = number_at(placement, {"n"});
-    out += "\nN=" + std::to_string(n) + ", keyspaces:" + keyspaces_of(ring, placement) + "\n";
+    out += "\nN=" + std::to_string(n) + target_text(ring, placement) +
+           ", keyspaces:" + keyspaces_of(ring, placement) + "\n";
     out += shares_text(ring, placement) + "\n" + partitions_text(ring, placement, columns);
   }
   return out;

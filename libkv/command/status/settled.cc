@@ -201,7 +201,7 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
       missing.push_back(member_text(voter) + " has lost its vote, and has not got it back yet");
   for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
     if (keyspace.find("now") != nullptr)
-      missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still rising to " +
+      missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still changing to " +
                         shown_at(keyspace, {"n"}));
   std::map<MemberNumber, RootsOfMember> roots;
   for (const MemberSurvey& member : survey.members) {

@@ -7,13 +7,12 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
+#include "libkv/model/recent_times.h"
 
 namespace kv {
 
 namespace {
 
-constexpr uint64_t kSlowMicroseconds = 20'000;
-constexpr uint64_t kSlowFactor = 10;
 /// Reads may also avoid a member for its distance, which stays below this within a data centre.
 constexpr uint64_t kAvoidedMicroseconds = 5'000;
 constexpr uint64_t kAnswersMin = 50;
@@ -100,8 +99,9 @@ std::vector<SlowMember> slow_members(const ClusterSurvey& survey) {
   auto times = compare_answers(survey);
   for (const MemberSurvey& member : survey.members) {
     const auto& [own, others] = times[member.member];
-    if (!member.status || own.answers < kAnswersMin || own.mean() < kSlowMicroseconds ||
-        own.mean() < kSlowFactor * others.mean())
+    if (!member.status || own.answers < kAnswersMin ||
+        !is_far_slower(std::chrono::microseconds(own.mean()),
+                       std::chrono::microseconds(others.mean())))
       continue;
     std::string text = "member " + std::to_string(member.member) +
                        " is slow: its kv-node answers in " + milliseconds_text(own.mean()) +

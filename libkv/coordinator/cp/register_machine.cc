@@ -30,6 +30,16 @@ bool may_follow(const std::optional<Version>& made_over, const Record& held, Rou
          !KV_PLANTED(keep_a_lost_made_over);
 }
 
+/// Returns true if the members for which `counts` holds can decide on a key of these slots.
+template <typename Predicate>
+bool is_majority(std::span<const Slot> slots, const Predicate& counts) {
+  const QuorumRule::Part quorum = register_quorum(slots);
+  size_t counted = 0;
+  for (size_t i = 0; i < slots.size(); ++i)
+    if (quorum.has(i) && std::ranges::all_of(members_of(slots[i]), counts)) ++counted;
+  return counted >= quorum.needed;
+}
+
 enum class Fate { done, not_done, unknown };
 
 /// The record's last versions, or else its ancestors, show whether a change has been made before.
@@ -279,8 +289,7 @@ void RegisterMachine::look(const Step& step) {
     const bool everywhere = std::any_of(
         asked_.begin(), asked_.end(), [](const Asked& asked) { return asked.request.everywhere; });
     const msg::RegisterTold newest = *answers_.newest();
-    const msg::RegisterTold* held =
-        answers_.held_by(everywhere ? plan_->list.slots.size() : majority());
+    const msg::RegisterTold* held = answers_.held(everywhere);
     // A request that joined later may know of a change made since: only an accept rules that out.
     const bool is_sure = held != nullptr && held->record.ballot == newest.record.ballot &&
                          (!has_joined_ || KV_PLANTED(tell_who_joined));
@@ -302,13 +311,8 @@ void RegisterMachine::look(const Step& step) {
 
 /// Returns true if a majority can take a value: else a few might, and leave it in doubt.
 bool RegisterMachine::has_room() const {
-  const auto& slots = plan_->list.slots;
-  const auto with_room = std::count_if(slots.begin(), slots.end(), [this](const Slot& slot) {
-    const SlotMembers members = members_of(slot);
-    return std::none_of(members.begin(), members.end(),
-                        [this](MemberNumber member) { return plan_->candidate(member).full; });
-  });
-  return static_cast<size_t>(with_room) >= majority();
+  return is_majority(plan_->list.slots,
+                     [this](MemberNumber member) { return !plan_->candidate(member).full; });
 }
 
 /// Returns true if no majority is left without the members that are down, or have answered nobody
@@ -319,11 +323,7 @@ bool RegisterMachine::is_majority_silent(const Moment& at) const {
   const auto is_heard = [&](MemberNumber member) {
     return at.routing->silence_of(member, at.now) < patience;
   };
-  const auto heard = std::ranges::count_if(plan_->list.slots, [&](const Slot& slot) {
-    const SlotMembers members = members_of(slot);
-    return std::all_of(members.begin(), members.end(), is_heard);
-  });
-  return static_cast<size_t>(heard) < majority();
+  return !is_majority(plan_->list.slots, is_heard);
 }
 
 void RegisterMachine::clear_new_doubts() {

@@ -38,9 +38,8 @@ void RegisterRead::go_on_as_round(const Step& step) {
 }
 
 void RegisterRead::look(const Step& step) {
-  const size_t slots = plan_->list.slots.size();
   const size_t majority = majority_of(plan_->list.slots);
-  const msg::RegisterTold* held = answers_.held_by(request_.everywhere ? slots : majority);
+  const msg::RegisterTold* held = answers_.held(request_.everywhere);
   if (KV_PLANTED(read_any_majority) && answers_.agreed() >= majority) held = answers_.newest();
   const bool looks = request_.verb() == ChangeVerb::look;
   if (looks && KV_PLANTED(txn_trust_the_newest_primary) && answers_.agreed() >= majority)

@@ -12,6 +12,7 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
   parts_.clear();
   slots_.reserve(plan.list.slots.size());
   parts_.reserve(plan.list.slots.size());
+  quorum_ = register_quorum(plan.list.slots);
   asked_ = step.now();
   wait_.begin_wait(step.at);
   Duration patience{};
@@ -103,21 +104,22 @@ Instant SlotAnswers::busy_until(const Transfers& transfers) const {
 }
 
 template <typename Judge>
-size_t SlotAnswers::slots_where(Judge&& judge) const {
-  return static_cast<size_t>(
-      std::count_if(slots_.begin(), slots_.end(), [&](const SlotMembers& members) {
-        const auto holds = [&](MemberNumber member) { return judge(*part_of(member)); };
-        if (KV_PLANTED(count_the_owner_alone)) return holds(*members.begin());
-        return std::all_of(members.begin(), members.end(), holds);
-      }));
+QuorumRule::Slots SlotAnswers::slots_where(Judge&& judge) const {
+  const auto holds = [&](MemberNumber member) { return judge(*part_of(member)); };
+  unsigned slots = 0;
+  for (size_t i = 0; i < slots_.size(); ++i)
+    if (KV_PLANTED(count_the_owner_alone) ? holds(*slots_[i].begin())
+                                          : std::all_of(slots_[i].begin(), slots_[i].end(), holds))
+      slots |= 1U << i;
+  return static_cast<QuorumRule::Slots>(slots);
 }
 
 size_t SlotAnswers::agreed() const {
-  return slots_where([](const Part& part) { return part.state == State::yes; });
+  return quorum_.count(slots_where([](const Part& part) { return part.state == State::yes; }));
 }
 
 size_t SlotAnswers::possible() const {
-  return slots_where([](const Part& part) { return part.state != State::no; });
+  return quorum_.count(slots_where([](const Part& part) { return part.state != State::no; }));
 }
 
 bool SlotAnswers::all_told() const {
@@ -127,12 +129,12 @@ bool SlotAnswers::all_told() const {
 }
 
 size_t SlotAnswers::unchanged_since(const WriteCounts& counts, const Ballot& ballot) const {
-  return slots_where([&](const Part& part) {
+  return quorum_.count(slots_where([&](const Part& part) {
     const auto before = counts.find(part.member);
     return part.state == State::yes && part.told.record.ballot == ballot &&
            before != counts.end() && before->second.run == part.told.run &&
            before->second.writes >= part.told.last_write;
-  });
+  }));
 }
 
 std::vector<MemberNumber> SlotAnswers::silent() const {
@@ -204,7 +206,9 @@ std::span<const Ballot> SlotAnswers::ancestors_of(const Ballot& ballot) const {
   return longest;
 }
 
-const msg::RegisterTold* SlotAnswers::held_by(size_t slots) const {
+const msg::RegisterTold* SlotAnswers::held(bool everywhere) const {
+  const QuorumRule rule =
+      everywhere ? QuorumRule(slots_.size(), slots_.size()) : QuorumRule(quorum_);
   const msg::RegisterTold* held = nullptr;
   for (const Part& each : parts_) {
     const auto holds_it = [&each](const Part& part) {
@@ -212,7 +216,7 @@ const msg::RegisterTold* SlotAnswers::held_by(size_t slots) const {
     };
     // The version of an absent key is its latest purge round.
     if (held != nullptr && each.told.round <= held->round) continue;
-    if (each.state == State::yes && slots_where(holds_it) >= slots) held = &each.told;
+    if (each.state == State::yes && rule.is_met(slots_where(holds_it))) held = &each.told;
   }
   return held;
 }

@@ -1,6 +1,7 @@
 // The answers of a key's slots to one step of a round for a linearizable key. A slot
 // that moves counts once its owner and its successor both have answered: what one of them has
-// promised or accepted alone is not kept when the move ends.
+// promised or accepted alone is not kept when the move ends. A slot that is being dropped is asked,
+// but may not count (register_quorum()).
 //
 // Pure.
 #pragma once
@@ -44,8 +45,9 @@ class SlotAnswers {
   const msg::RegisterTold* newest() const;
   /// Returns the longest list of ancestors that came with the record of this ballot.
   std::span<const Ballot> ancestors_of(const Ballot& ballot) const;
-  /// The record that so many slots hold under one ballot, whatever the others hold; null: none is.
-  const msg::RegisterTold* held_by(size_t slots) const;
+  /// Returns the record that a majority holds under one ballot, or that all slots hold if
+  /// `everywhere` is set. Returns null if there is none.
+  const msg::RegisterTold* held(bool everywhere) const;
   /// Counts the slots that hold the record of this ballot, and have not written the key since then.
   size_t unchanged_since(const WriteCounts& counts, const Ballot& ballot) const;
   /// Members that take part in no round, as they are being filled.
@@ -81,9 +83,10 @@ class SlotAnswers {
   const Part* part_of(MemberNumber member) const;
   void discard_purged();
   template <typename Judge>
-  size_t slots_where(Judge&& judge) const;
+  QuorumRule::Slots slots_where(Judge&& judge) const;
 
   std::vector<SlotMembers> slots_;
+  QuorumRule::Part quorum_;
   std::vector<Part> parts_;
   Instant asked_{};
   Asking wait_;

@@ -4,6 +4,7 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
+#include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/quorum.h"
 #include "libkv/protocol/messages/client_messages.h"
 
@@ -68,6 +69,9 @@ Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceL
   for (MemberNumber member : plan.list.fallbacks) {
     plan.candidates.push_back(routing.candidate(member, now));
   }
+  // A minting replica that lacks the previous put, and whose clock is behind, would lose this one.
+  if (keyspace.last_write_wins && !KV_PLANTED(pass_over_in_lww))
+    for (Candidate& candidate : plan.candidates) candidate.is_passed_over = false;
   return plan;
 }
 
@@ -89,17 +93,21 @@ Result<QuorumRule> quorum_for(const Keyspace& keyspace, std::span<const Slot> sl
                               const std::function<Candidate(MemberNumber)>& candidate_of) {
   const size_t n = slots.size();
   const Quorum quorum = quorum_asked(keyspace, requested, letter);
+  const Access access = letter == 'R' ? Access::read : Access::write;
   if (!is_by_dc(quorum)) {
     const uint8_t usual = letter == 'R' ? keyspace.r : keyspace.w;
     KV_ASSIGN(const uint8_t needed, replicas_needed({requested, usual, n, letter}));
-    return QuorumRule(n, needed);
+    return rule_by_number(quorum, needed, access, slots);
   }
-  const std::optional<QuorumRule> rule = rule_by_dc(quorum, slots, [&](MemberNumber member) {
-    const Candidate reader = candidate_of(member);
-    return MemberPlace{reader.dc, reader.near};
-  });
+  const std::optional<QuorumRule> rule =
+      rule_by_dc(quorum, access, slots, [&](MemberNumber member) {
+        const Candidate candidate = candidate_of(member);
+        return MemberPlace{candidate.dc, candidate.near};
+      });
   if (rule) return *rule;
-  return fail(ErrorKind::invalid, "the keyspace has no copies in this coordinator's data centre");
+  return fail(ErrorKind::invalid,
+              "the keyspace has no copies in this coordinator's data centre, or its "
+              "only one there is being moved or dropped: use a coordinator in another data centre");
 }
 
 Result<QuorumRule> quorum_for(const Plan& plan, uint8_t requested, char letter) {

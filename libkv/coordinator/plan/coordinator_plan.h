@@ -53,7 +53,7 @@ bool is_by_dc(Quorum quorum);
 bool counts_hints(const Keyspace& keyspace, uint8_t w, bool strict);
 /// Returns which of a partition's slots a put (`letter` W) or a read (R) waits for: `requested`, or
 /// what its keyspace says. Every kind of request takes its rule from here. `candidate_of` is called
-/// for the slots' readers. Errors: invalid (more than there are slots, none in this data centre).
+/// for the slots' members. Errors: invalid (more than there are slots, none in this data centre).
 Result<QuorumRule> quorum_for(const Keyspace& keyspace, std::span<const Slot> slots,
                               uint8_t requested, char letter,
                               const std::function<Candidate(MemberNumber)>& candidate_of);

@@ -46,11 +46,14 @@ MintSites mint_sites(const Plan& plan, bool hints_count) {
       ++fallbacks;
     }
   };
-  const auto is_prompt = [](const Candidate& c) { return c.live && !c.backed_off; };
+  const auto is_prompt = [](const Candidate& c) {
+    return c.live && !c.backed_off && !c.is_passed_over;
+  };
   if (plan.minter != 0)
     add_slots([&](const Candidate& c) { return c.live && c.member == plan.minter; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && c.near && !c.cold; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && c.near; });
+  add_slots([&](const Candidate& c) { return c.live && !c.backed_off && c.near; });
   add_slots([&](const Candidate& c) { return is_prompt(c) && !c.cold; });
   add_slots(is_prompt);
   add_slots([](const Candidate& c) { return c.live; });

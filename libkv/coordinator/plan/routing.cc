@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 
 namespace kv {
@@ -40,8 +41,9 @@ void Routing::number_labels(const ClusterMap& map) {
   }
 }
 
-void Routing::on_view(const View& view) {
+void Routing::on_view(const View& view, Instant now) {
   if (!view.map) return;
+  if (verdict_.on_view(view, now)) ++minter_changes_;
   for (auto it = opinions_.begin(); it != opinions_.end();) {
     const bool has_left = view.map->member(it->first) == nullptr;
     if (has_left) silence_.set_up(it->first, false);
@@ -191,7 +193,7 @@ std::vector<MemberNumber> Routing::take_due_trials(Instant now) {
     if (!opinion.up || member == own_member_) continue;
     const bool was_bad = opinion.has_bad_link;
     look_for_stall(member, opinion, now);
-    if (opinion.has_bad_link != was_bad) ++link_changes_;
+    if (opinion.has_bad_link != was_bad) ++minter_changes_;
     has_trials_ = has_trials_ || opinion.probation.is_active();
     const bool is_link_free = !opinion.was_losing && silence_.of(member, now) < settings_.patience;
     if (is_link_free && opinion.probation.take_due_trial(now)) due.push_back(member);
@@ -204,8 +206,25 @@ void Routing::on_trial_answered(MemberNumber member, Instant now) {
   if (found != opinions_.end()) found->second.probation.on_trial_answered(now);
 }
 
+std::vector<MemberNumber> Routing::take_due_probes(Instant now) {
+  // The probes must not keep step with a member that is throttled every tenth of a second.
+  constexpr Duration kComparisonInterval = 500ms, kProbeInterval = 70ms;
+  if (now >= next_comparison_) {
+    next_comparison_ = now + kComparisonInterval;
+    verdict_.compare(recent_answers(now), now);
+  }
+  if (now < next_timed_probes_) return {};
+  next_timed_probes_ = now + kProbeInterval;
+  return verdict_.to_probe();
+}
+
+void Routing::on_probe_answered(MemberNumber member, Duration latency, Instant now) {
+  verdict_.on_probe_answered(member, latency, now);
+}
+
 Instant Routing::next_wake() const {
-  return std::min(silence_.next_wake(), has_trials_ ? next_stall_look_ : Instant::max());
+  return std::min({silence_.next_wake(), has_trials_ ? next_stall_look_ : Instant::max(),
+                   verdict_.to_probe().empty() ? Instant::max() : next_timed_probes_});
 }
 
 Routing::Stalls Routing::stalls_of(MemberNumber member) const {
@@ -281,6 +300,7 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
                    !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
   candidate.has_bad_link = opinion.has_bad_link;
   candidate.slow = slow_.is_at_limit(member, now);
+  candidate.is_passed_over = contains(verdict_.passed_over(), member);
   candidate.near = opinion.dc == own_dc_;
   candidate.full = opinion.full;
   candidate.cold = opinion.cold_for > 0;

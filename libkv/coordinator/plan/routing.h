@@ -1,6 +1,6 @@
 // A coordinator's own, quick opinion of the kv-nodes: who is near, who is quick, who has just
-// failed to answer. It decides whom to try first and how long to wait, never what is true; it
-// leaves the process in no message.
+// failed to answer. It decides whom to try first and how long to wait, never what is true. Only its
+// reports of slow members leave the process (slow_verdict.h).
 //
 //   up   = by the view, and neither disconnected nor silent for the patience (member_silence.h);
 //          or not by the view, but it has answered recently
@@ -36,6 +36,7 @@
 #include "libkv/coordinator/plan/latency_profile.h"
 #include "libkv/coordinator/plan/member_silence.h"
 #include "libkv/coordinator/plan/node_clock.h"
+#include "libkv/coordinator/plan/slow_verdict.h"
 #include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
 #include "libkv/ring/view.h"
@@ -80,16 +81,17 @@ inline Duration patience_with_not_up(Duration patience, Duration time_left) {
 /// A kv-node as an operation sees it when it is planned.
 struct Candidate {
   MemberNumber member = 0;
-  bool up = false;            ///< By the view, or heard of late: else it is the last to be tried.
-  bool live = false;          ///< Up, and not stopping. Otherwise it is given up.
-  bool backed_off = false;    ///< It was late repeatedly, so others are asked first.
-  bool has_bad_link = false;  ///< It is backed off, and not waited for unless it is needed.
-  bool slow = false;          ///< It has reached its rate limit for reads (slow_members.h).
-  bool near = false;          ///< In the coordinator's data centre.
-  bool full = false;          ///< By the view, its disk has room for deletes only.
-  bool read_only = false;     ///< It is full, and live for gets, but not for this put.
-  bool cold = false;          ///< It has come back, and answered little since: its memory fills.
-  bool dc_down = false;       ///< It is not up, nor by the view any kv-node of its data centre.
+  bool up = false;              ///< By the view, or heard of late: else it is the last to be tried.
+  bool live = false;            ///< Up, and not stopping. Otherwise it is given up.
+  bool backed_off = false;      ///< It was late repeatedly, so others are asked first.
+  bool has_bad_link = false;    ///< It is backed off, and not waited for unless it is needed.
+  bool slow = false;            ///< It has reached its rate limit for reads (slow_members.h).
+  bool is_passed_over = false;  ///< Other replicas mint in its place (slow_verdict.h).
+  bool near = false;            ///< In the coordinator's data centre.
+  bool full = false;            ///< By the view, its disk has room for deletes only.
+  bool read_only = false;       ///< It is full, and live for gets, but not for this put.
+  bool cold = false;            ///< It has come back, and answered little since: its memory fills.
+  bool dc_down = false;         ///< It is not up, nor by the view any kv-node of its data centre.
   uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host
   uint32_t host = 0;  ///< label counts as a host of its own.
   Duration quick{};   ///< Median latency.
@@ -112,7 +114,7 @@ class Routing {
   Routing(MemberNumber own_member, const RoutingSettings& settings);
 
   /// Takes labels and liveness over, and forgets who is no longer a member.
-  void on_view(const View& view);
+  void on_view(const View& view, Instant now = {});
   void note(const MemberNote& note, Instant now);
   /// One read of each member is timed at a time, even if its get ends without the answer.
   void on_read_sent(MemberNumber member, msg::RequestId id, Instant now);
@@ -136,8 +138,13 @@ class Routing {
   /// Returns zeros unless the member is on probation.
   Stalls stalls_of(MemberNumber member) const;
   bool has_bad_link(MemberNumber member) const;
-  /// Counts how often a link has become bad or good. Each time, keys change their minting replica.
-  uint64_t link_changes() const { return link_changes_; }
+  /// Counts how often keys have changed their minting replica for a bad link or a slow member.
+  uint64_t minter_changes() const { return minter_changes_; }
+
+  /// Compares the members' answer times when that is due. Returns those that get a timed probe now.
+  std::vector<MemberNumber> take_due_probes(Instant now);
+  void on_probe_answered(MemberNumber member, Duration latency, Instant now);
+  const SlowVerdict& verdict() const { return verdict_; }
 
   /// How long each kv-node has taken to answer of late. A timeout counts as the time waited.
   std::map<MemberNumber, RecentTimes::Sum> recent_answers(Instant now) const;
@@ -214,7 +221,9 @@ class Routing {
   uint32_t own_dc_ = 0;
   Instant next_stall_look_{};
   bool has_trials_ = false;
-  uint64_t link_changes_ = 0;
+  SlowVerdict verdict_{own_member_};
+  Instant next_comparison_{}, next_timed_probes_{};
+  uint64_t minter_changes_ = 0;
 };
 
 /// Members with a lower rank are read first: live, backed off, stopping, and not up. Within each,

@@ -11,7 +11,7 @@ namespace kv {
 
 namespace {
 constexpr Attempt kFirstAttempt = 1;
-static_assert(2 * limits::copies_max <= 16, "Entry::durable has a bit for each copy");
+static_assert(2 * limits::copies_max < 32, "Entry::durable has a bit for each copy");
 }  // namespace
 
 bool PutGroup::is_plain(const Request& request) {
@@ -142,7 +142,7 @@ bool PutGroup::on_answer(const msg::Merged& merged, const Moment& at, Coordinato
 
 bool PutGroup::take_durable(Entry& put, size_t copy, bool is_provisional, const Moment& at,
                             CoordinatorActions* actions) {
-  const auto bit = static_cast<uint16_t>(1u << copy);
+  const uint32_t bit = 1U << copy;
   if (!put.is_made || (put.durable & bit) != 0 || at.now >= put.due) return false;
   put.durable |= bit;
   if (is_provisional) put.provisional |= bit;

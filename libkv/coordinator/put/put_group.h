@@ -29,8 +29,8 @@ class PutGroup {
     Instant due{};  ///< Then it is late, and is handed over.
     Instant made_at{};
     size_t bytes = 0;
-    uint16_t durable = 0;      ///< A bit for each copy.
-    uint16_t provisional = 0;  ///< The same.
+    uint32_t durable = 0;      ///< A bit for each copy.
+    uint32_t provisional = 0;  ///< The same.
     bool is_open = true;
     bool is_made = false;
     bool replied = false;

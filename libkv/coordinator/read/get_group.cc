@@ -29,9 +29,9 @@ GetGroup::GetGroup(const Settings& settings, GroupTerms terms, std::vector<Entry
   const auto rule = quorum_for(
       plan, is_linearizable_ ? static_cast<uint8_t>(majority_of(slots)) : terms_.quorum, 'R');
   if (!rule || rule->parts().size() > 1) return;
-  // A strict get must see a moving slot's record at both of its members.
-  const auto moves = [](const Slot& slot) { return slot.successor != 0; };
-  if (strict_ && std::any_of(slots.begin(), slots.end(), moves)) return;
+  // A strict get must see a moving slot's record at both of its members, and a linearizable one
+  // may not count a slot that is being dropped.
+  if (strict_ && !std::ranges::all_of(slots, &Slot::is_stable)) return;
   const Readers readers = readers_of(plan, rule->slots());
   const bool are_distinct = readers.size() == static_cast<size_t>(std::popcount(rule->slots()));
   if (!are_distinct || !readers[rule->needed() - 1]->live) return;
@@ -95,7 +95,7 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   const auto kind = strict_ && !is_linearizable_ ? MemberNote::Kind::answered_durable
                                                  : MemberNote::Kind::answered;
   actions->notes.push_back({readers_[reader], kind, at.now - terms_.begun.now, {}});
-  get.answered |= static_cast<uint8_t>(1u << reader);
+  get.answered |= static_cast<QuorumRule::Slots>(1u << reader);
   get.digest = done.digest;
   get.round = done.round;
   if (reader == 0) {

@@ -32,7 +32,7 @@ class GetGroup {
 
     Instant due{};  ///< Then it is late, and is handed over.
     size_t bytes = 0;
-    uint8_t answered = 0;  ///< A bit for each reader.
+    QuorumRule::Slots answered = 0;  ///< A bit for each reader.
     bool is_open = true;
     Hash128 digest;  ///< Of all that have answered; so is the round.
     Round round = 0;

@@ -65,6 +65,11 @@ void ScanMachine::open_streams(const Step& step) {
 
 std::set<MemberNumber> ScanMachine::wanted_members() const {
   std::set<MemberNumber> wanted = members_to_ask(plan_, quorum());
+  // A replica that is being dropped counts for no read, but may have acknowledged earlier writes.
+  for (const PartitionRow& row : checks_coverage() ? plan_.rows() : plan_.rows().first(0))
+    for (const Slot& slot : row.slots)
+      if (slot.is_dropping() && plan_.candidates.at(slot.owner).live && !gone_.contains(slot.owner))
+        wanted.insert(slot.owner);
   if (!reads_hints() && !with_absent_) return wanted;
   for (const auto& [member, candidate] : plan_.candidates)
     if ((candidate.live || with_absent_) && !gone_.contains(member)) wanted.insert(member);

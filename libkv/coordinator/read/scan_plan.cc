@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <span>
 
 #include "libkv/base/assert.h"
@@ -15,6 +14,11 @@ namespace {
 
 bool is_live(const ScanPlan& plan, const ScanQuorum& quorum, MemberNumber member) {
   return plan.candidates.at(member).live && quorum.gone.count(member) == 0;
+}
+
+const Candidate& slot_candidate(const ScanPlan& plan, MemberNumber member) {
+  const auto unread = plan.unread.find(member);
+  return unread != plan.unread.end() ? unread->second : plan.candidates.at(member);
 }
 
 /// Slots of one row, and how many of them must answer.
@@ -141,22 +145,39 @@ std::vector<MemberNumber> other_holders(const ClusterMap& map, const PartitionRo
   return members;
 }
 
+/// Returns the rule by which a put of any client is acknowledged, with a part for each data centre
+/// if one of them suffices.
+std::optional<QuorumRule> acknowledging_rule(const ScanPlan& plan, std::span<const Slot> slots,
+                                             Access access) {
+  const Keyspace& keyspace = *plan.keyspace;
+  if (keyspace.kind == KeyspaceKind::cp)
+    return rule_by_number(Quorum::majority, slots.size() / 2 + 1, access, slots);
+  if (!keyspace.w_quorum) return rule_by_number(Quorum::keyspace, keyspace.w, access, slots);
+  return rule_by_dc(Quorum::each, access, slots, [&plan](MemberNumber member) {
+    return MemberPlace{slot_candidate(plan, member).dc};
+  });
+}
+
 /// Returns true if these slots, and so many holders of hints, can acknowledge a put of any client.
 bool can_acknowledge(const ScanPlan& plan, const PartitionRow& row, QuorumRule::Slots slots,
                      size_t holders) {
-  const Keyspace& keyspace = *plan.keyspace;
-  const bool is_local = quorum_asked(keyspace, 0, 'W') == Quorum::local;
-  const Quorum asked = keyspace.kind == KeyspaceKind::cp ? Quorum::majority
-                       : is_local                        ? Quorum::each
-                                                         : Quorum::keyspace;
-  const Result<QuorumRule> rule =
-      quorum_for(keyspace, row.slots, static_cast<uint8_t>(asked), 'W',
-                 [&plan](MemberNumber member) { return plan.candidates.at(member); });
-  if (!rule) return true;
-  if (!is_local) return rule->is_met(slots, holders);
-  return std::ranges::any_of(rule->parts(), [slots](const QuorumRule::Part& centre) {
-    return std::popcount<QuorumRule::Slots>(centre.slots & slots) >= centre.needed;
-  });
+  const auto is_met = [&](const std::optional<QuorumRule>& rule) {
+    if (!rule) return true;
+    if (plan.keyspace->w_quorum != Quorum::local) return rule->is_met(slots, holders);
+    return std::ranges::any_of(rule->parts(), [slots](const QuorumRule::Part& centre) {
+      return centre.count(slots) >= centre.needed;
+    });
+  };
+  if (std::ranges::all_of(row.slots, &Slot::is_stable))
+    return is_met(acknowledging_rule(plan, row.slots, Access::write));
+  // Earlier puts have met the quorum from before a drop or a move. Other members may have a later
+  // map, and count only the slots that stay, as reads do here.
+  std::vector<Slot> earlier = row.slots;
+  for (Slot& slot : earlier)
+    slot.stage = slot.successor != 0 ? SlotStage::write_both : SlotStage::stable;
+  const bool drops = std::ranges::any_of(row.slots, &Slot::is_dropping);
+  return is_met(acknowledging_rule(plan, earlier, Access::write)) ||
+         is_met(acknowledging_rule(plan, row.slots, drops ? Access::read : Access::write));
 }
 
 }  // namespace
@@ -181,6 +202,10 @@ ScanPlan scan_plan_for(const MapPointer& map, const Keyspace& keyspace,
   plan.readers = plan.candidates.size();
   for (const PartitionRow& row : plan.rows())
     for (MemberNumber fallback : row.fallbacks) add(fallback);
+  for (const PartitionRow& row : plan.rows())
+    for (const Slot& slot : row.slots)
+      for (const MemberNumber member : members_of(slot))
+        if (member != reader_of(slot)) plan.unread.emplace(member, routing.candidate(member, now));
   if (request.coverage == msg::Coverage::unchecked) return plan;
   for (const PartitionRow& row : plan.rows())
     for (const MemberNumber member : other_holders(*map, row)) add(member);
@@ -193,7 +218,7 @@ Result<std::vector<QuorumRule>> rules_of_rows(const ScanPlan& plan, uint8_t r) {
   for (const PartitionRow& row : plan.rows()) {
     const Result<QuorumRule> rule =
         quorum_for(*plan.keyspace, row.slots, r, 'R',
-                   [&plan](MemberNumber member) { return plan.candidates.at(member); });
+                   [&plan](MemberNumber member) { return slot_candidate(plan, member); });
     if (!rule) return fail(rule.error());
     rules.push_back(*rule);
   }

@@ -26,6 +26,7 @@ struct ScanPlan {
   PartitionSpan span;  ///< That are read: all, those that the client names, or that of a key group.
   size_t readers = 0;  ///< How many members read a slot of these.
   std::map<MemberNumber, Candidate> candidates;
+  std::map<MemberNumber, Candidate> unread;      ///< The members of moving slots that are not read.
   Duration patience = limits::patience_default;  ///< With a silent member (patience.h).
 
   std::span<const PartitionRow> rows() const {

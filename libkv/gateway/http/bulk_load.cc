@@ -3,25 +3,17 @@
 #include <algorithm>
 #include <utility>
 
-#include "libkv/base/hash.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
 #include "libkv/gateway/http/key_requests.h"
-#include "libkv/wire/request_cost.h"
 
 namespace kv::http {
 
-Result<size_t> BulkLoad::BodySource::read(std::span<char> into) {
-  const size_t count = body.copy(into.data(), into.size(), offset);
-  offset += count;
-  return count;
-}
-
-BulkLoad::BulkLoad(BytesView body, Options options, Instant now, WallTime wall)
+BulkLoad::BulkLoad(BytesView body, Options options, Pipeline& pipeline, WallTime wall)
     : options_(std::move(options)),
       fields_(options_.keeps_expiry, [wall] { return wall; }),
-      last_progress_(now) {
-  source_.body = body;
+      source_(body),
+      pipeline_(pipeline) {
   rewind();
 }
 
@@ -41,6 +33,7 @@ size_t BulkLoad::working_bytes(BytesView body, size_t value_bytes_max) {
 void BulkLoad::rewind() {
   source_.offset = 0;
   reader_ = make_record_reader(source_, {.format = RecordFormat::json_lines,
+                                         .keys_only = options_.model.tombstone,
                                          .limits = {.value_bytes_max = options_.value_bytes_max},
                                          .refuses_conditions = true});
 }
@@ -59,88 +52,79 @@ Result<msg::ClientPut> BulkLoad::put_of(const KeyValue& record, ClusterId cluste
   return put;
 }
 
-bool BulkLoad::can_read(Instant now) {
-  return !is_read_ && (given_up_ || limit_.allows_more(now)) &&
-         !(held_ && keys_in_flight_.contains(hash64(held_->key.view())));
+bool BulkLoad::can_read() {
+  send_held();
+  pipeline_.expect_more(!is_read_ && !held_);
+  return !is_read_ && !held_ && pipeline_.has_room();
 }
 
-std::optional<BulkLoad::NumberedPut> BulkLoad::read_line(Instant now, ClusterId cluster) {
-  if (!held_) {
-    const Result<std::optional<ReadRecord>> read = reader_->next();
-    if (!read) {
-      ++rejected_;
-      if (outcomes_.empty()) fatal_ = read.error();
-    }
-    const std::optional<ReadRecord> line = read.value_or(std::nullopt);
-    if (!line) {
-      is_read_ = true;
-      rewind();
-      return std::nullopt;
-    }
-    const KeyValue* record = std::get_if<KeyValue>(&*line);
-    if (record == nullptr) {
-      ++rejected_;
-      return std::nullopt;
-    }
-    last_read_ = {*record, outcomes_.size()};
-    outcomes_.push_back(0);
-    replaces_.push_back(false);
-    Result<msg::ClientPut> put = put_of(*record, cluster);
-    if (!put || given_up_) {
-      reject(outcomes_.size() - 1, put ? given_up_.value_or(Error()) : put.error());
-      if (!given_up_) rejected_keys_.add(last_read_, last_read_.place);
-      return std::nullopt;
-    }
-    held_ = std::move(*put);
+void BulkLoad::read_line(ClusterId cluster) {
+  const Result<std::optional<ReadRecord>> read = reader_->next();
+  if (!read) {
+    ++rejected_;
+    if (outcomes_.empty()) fatal_ = read.error();
   }
-  // Two puts of one key must not overtake each other.
-  const uint64_t key_hash = hash64(held_->key.view());
-  if (keys_in_flight_.contains(key_hash)) return std::nullopt;
-  if (held_->mode == PutMode::sibling && options_.model.mode != PutMode::sibling &&
-      rejected_keys_.contains(last_read_)) {
-    held_.reset();
-    reject(last_read_.place, {ErrorKind::invalid, kBehindRejectText});
-    return std::nullopt;
+  const std::optional<ReadRecord> line = read.value_or(std::nullopt);
+  if (!line) {
+    is_read_ = true;
+    return rewind();
   }
-  keys_in_flight_.insert(key_hash);
-  NumberedPut next{next_number_++, std::move(*held_)};
-  held_.reset();
-  sent_.emplace(next.number, Sent{last_read_, key_hash, next.put.mode,
-                                  limit_.start(demand_of(next.put).cost, now)});
-  return next;
-}
-
-void BulkLoad::on_reply(uint64_t number, const msg::PutDone& done, Instant now) {
-  const Sent sent = sent_.extract(number).mapped();
-  keys_in_flight_.erase(sent.key_hash);
-  const bool has_failed = done.answer == Answer::unavailable || done.answer == Answer::unknown ||
-                          done.answer == Answer::busy || done.answer == Answer::no_map;
-  limit_.end(sent.load, !has_failed, now);
-  if (!has_failed) last_progress_ = now;
-  if (done.answer == Answer::ok) {
-    ++stored_;
-    for (const size_t record : rejected_keys_.take_obsolete(sent.record, sent.mode)) {
-      outcomes_[record] = 0;
-      --rejected_;
-    }
+  const KeyValue* record = std::get_if<KeyValue>(&*line);
+  if (record == nullptr) {
+    ++rejected_;
     return;
   }
-  const bool is_missing = lacks_keyspace(done.answer, done.detail);
-  const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
-                                 : error_of_change(done.answer, done.detail);
-  reject(sent.record.place, error);
-  rejected_keys_.add(sent.record, sent.record.place);
-  if (is_missing || error.kind == ErrorKind::denied) {
-    fatal_ = error;
-    give_up(error);
-  } else if (now - last_progress_ >= options_.timeout) {
-    give_up({ErrorKind::unavailable, "it was not sent, because the cluster takes no writes"});
+  last_read_ = {*record, outcomes_.size()};
+  outcomes_.push_back(0);
+  replaces_.push_back(false);
+  Result<msg::ClientPut> put = put_of(*record, cluster);
+  if (!put) {
+    reject(last_read_.place, put.error());
+    return rejected_keys_.add(last_read_, last_read_.place);
   }
+  held_ = std::move(*put);
+  send_held();
 }
 
-void BulkLoad::give_up(const Error& why) {
-  if (!given_up_) given_up_ = why;
-  if (std::exchange(held_, std::nullopt)) reject(outcomes_.size() - 1, why);
+/// A line that adds a sibling to its key's first line is stored only if that one was.
+void BulkLoad::send_held() {
+  if (!held_) return;
+  const bool follows = held_->mode == PutMode::sibling && options_.model.mode != PutMode::sibling;
+  if (follows && pipeline_.has_write_of(held_->key.view())) return;
+  if (follows && rejected_keys_.contains(last_read_)) {
+    reject(last_read_.place, {ErrorKind::invalid, kBehindRejectText});
+  } else {
+    const Sent sent{last_read_, held_->mode};
+    sent_.emplace(pipeline_.add(std::move(*held_)), sent);
+  }
+  held_.reset();
+}
+
+bool BulkLoad::take_replies() {
+  const size_t before = sent_.size();
+  while (const std::optional<RunQueue::Done> taken = pipeline_.take()) {
+    const Sent sent = sent_.extract(taken->number).mapped();
+    const auto& done = std::get<msg::PutDone>(taken->reply);
+    if (done.answer == Answer::ok) {
+      ++stored_;
+      for (const size_t record : rejected_keys_.take_obsolete(sent.record, sent.mode)) {
+        outcomes_[record] = 0;
+        --rejected_;
+      }
+      continue;
+    }
+    const bool is_missing = lacks_keyspace(done.answer, done.detail);
+    const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
+                                   : error_of_change(done.answer, done.detail);
+    reject(sent.record.place, error);
+    // If a line was not sent, no later one of its key will be.
+    if (taken->was_sent) rejected_keys_.add(sent.record, sent.record.place);
+    if (is_missing || error.kind == ErrorKind::denied) {
+      fatal_ = error;
+      pipeline_.refuse_rest(done.answer, done.detail);
+    }
+  }
+  return sent_.size() < before;
 }
 
 void BulkLoad::reject(size_t record, const Error& error) {
@@ -185,7 +169,8 @@ bool BulkLoad::append_next_reject(std::string* lines) {
     const std::string source =
         source_for_retry(record.source.value_or(""), replaces_[reported_ - 1]);
     if (record.source) record.source = source;
-    *lines += rejects_line(RefusedRecord{reader_->place(), reasons_[outcome], record});
+    *lines += rejects_line(
+        RefusedRecord{reader_->place(), reasons_[outcome], record, options_.model.tombstone});
   }
   return true;
 }

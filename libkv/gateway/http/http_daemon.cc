@@ -221,6 +221,8 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
     case Route::Kind::transaction:
       return begin_transaction(*route, exchange, link_);
     case Route::Kind::load:
+    case Route::Kind::batch_get:
+    case Route::Kind::batch_delete:
     case Route::Kind::scan:
     case Route::Kind::watch:
       return streams_.begin(*route, exchange);

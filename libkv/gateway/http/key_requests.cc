@@ -172,7 +172,7 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
   msg::ClientPut put;
   put.keyspace = route.keyspace;
   put.key = SharedBytes::copy_of(route.key.value_or(""));
-  put.tombstone = route.kind == Route::Kind::remove;
+  put.tombstone = route.kind == Route::Kind::remove || route.kind == Route::Kind::batch_delete;
   if (route.kind == Route::Kind::put) {
     request.body.shrink_to_fit();
     put.value = SharedBytes(std::exchange(request.body, {}));
@@ -182,8 +182,7 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
   put.strict = route.strict;
   if (route.siblings) put.mode = PutMode::sibling;
   KV_TRY(set_condition(request, &put));
-  if (route.kind == Route::Kind::load &&
-      (put.condition == ConditionKind::version || put.mode == PutMode::over_context))
+  if (!route.key && (put.condition == ConditionKind::version || put.mode == PutMode::over_context))
     return fail(ErrorKind::invalid,
                 "an entity tag or Kv-Context is for one key; give each line its own \"context\"");
   return put;

@@ -10,6 +10,7 @@ endforeach
 room_sources += files(
   'additions.cc',
   'admission.cc',
+  'batch_get.cc',
   'bulk_load.cc',
   'cluster_pages.cc',
   'console_status.cc',

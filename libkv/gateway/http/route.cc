@@ -3,6 +3,7 @@
 #include <charconv>
 #include <map>
 
+#include "libkv/base/base64.h"
 #include "libkv/base/limits.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
@@ -77,8 +78,10 @@ class Query {
   }
   Status check_all_taken() const {
     if (values_.empty()) return {};
-    if (values_.contains("txn"))
-      return fail(ErrorKind::invalid, "?txn needs the method POST, and no key in the URL");
+    for (const char* name : {"txn", "get", "delete"})
+      if (values_.contains(name))
+        return fail(ErrorKind::invalid,
+                    "?" + std::string(name) + " needs the method POST, and no key in the URL");
     if (values_.contains("add"))
       return fail(ErrorKind::invalid, "?add needs the method POST and a key");
     return fail(ErrorKind::invalid, "this request has no parameter ?" +
@@ -99,7 +102,7 @@ Status read_write_options(Query& query, Route* route) {
     route->addend = addend.value_or("");
   } else if (route->kind != Kind::transaction) {
     KV_TRY(query.value("w", parse_replicas, &route->replicas));
-    if (route->kind == Kind::remove) return {};
+    if (route->kind == Kind::remove || route->kind == Kind::batch_delete) return {};
     KV_TRY(query.flag("sibling", &route->siblings));
   }
   if (route->kind == Kind::load) KV_TRY(query.flag("keep-expiry", &route->keeps_expiry));
@@ -110,10 +113,33 @@ Status read_write_options(Query& query, Route* route) {
   return check_expiry_options(route->lifetime, "?");
 }
 
+char cursor_mark(bool reverse) {
+  return reverse ? 'r' : 'f';
+}
+
+Status read_cursor(Query& query, Route* route) {
+  constexpr uint64_t kDefaultPageKeys = 1000;
+  const std::optional<std::string> cursor = query.text("cursor");
+  if (!cursor) return {};
+  if (route->limit == 0U) return fail(ErrorKind::invalid, "?cursor needs a ?limit of 1 or more");
+  route->is_page = true;
+  route->limit = route->limit.value_or(kDefaultPageKeys);
+  if (cursor->empty()) return {};
+  const Result<std::string> next = decode_base64(BytesView(*cursor).substr(1), Base64::url);
+  if (!next || cursor->front() != cursor_mark(route->reverse))
+    return fail(ErrorKind::invalid,
+                "?cursor must be empty, or the Kv-Cursor of a scan in the same direction");
+  ScanRange& range = route->range;
+  if (route->reverse) range.to = std::min(range.to.value_or(*next), *next);
+  if (!route->reverse) range.from = std::max(range.from.value_or(*next), *next);
+  return {};
+}
+
 Status read_read_options(Query& query, Route* route) {
+  KV_TRY(query.value("r", parse_replicas, &route->replicas));
+  if (route->kind == Kind::batch_get) return query.flag("siblings", &route->siblings);
   bool watches = false;
   KV_TRY(query.flag("watch", &watches));
-  KV_TRY(query.value("r", parse_replicas, &route->replicas));
   route->kind = watches ? Kind::watch : route->key ? Kind::get : Kind::scan;
   if (!route->key) route->range = {query.text("prefix"), query.text("from"), query.text("to")};
   if (route->kind != Kind::get) KV_TRY(query.flag("keys", &route->keys_only));
@@ -122,7 +148,22 @@ Status read_read_options(Query& query, Route* route) {
   if (route->kind != Kind::scan) return {};
   KV_TRY(query.flag("expiry", &route->expiry));
   KV_TRY(query.flag("reverse", &route->reverse));
-  return query.value("limit", parse_number, &route->limit);
+  KV_TRY(query.value("limit", parse_number, &route->limit));
+  return read_cursor(query, route);
+}
+
+/// Reads what a POST without a key is to do with its body.
+Status read_batch_kind(Query& query, Route* route) {
+  for (const auto& [name, kind] : {std::pair("txn", Kind::transaction),
+                                   {"get", Kind::batch_get},
+                                   {"delete", Kind::batch_delete}}) {
+    bool is_set = false;
+    KV_TRY(query.flag(name, &is_set));
+    if (is_set && route->kind != Kind::load)
+      return fail(ErrorKind::invalid, "?txn, ?get and ?delete exclude each other");
+    if (is_set) route->kind = kind;
+  }
+  return {};
 }
 
 Status check_names(const Route& route) {
@@ -150,10 +191,9 @@ Result<Route> data_route(const HttpRequest& request, std::string_view rest, Quer
   KV_TRY(query.flag("strict", &route.strict));
   route.kind = request.method == "PUT" ? Kind::put : Kind::remove;
   if (request.method == "POST") route.kind = route.key ? Kind::add : Kind::load;
-  bool is_transaction = false;
-  if (route.kind == Kind::load) KV_TRY(query.flag("txn", &is_transaction));
-  if (is_transaction) route.kind = Kind::transaction;
-  KV_TRY(request.reads() ? read_read_options(query, &route) : read_write_options(query, &route));
+  if (route.kind == Kind::load) KV_TRY(read_batch_kind(query, &route));
+  const bool reads = request.reads() || route.kind == Kind::batch_get;
+  KV_TRY(reads ? read_read_options(query, &route) : read_write_options(query, &route));
   KV_TRY(query.check_all_taken());
   return route;
 }
@@ -184,6 +224,12 @@ tl::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std::
 }
 
 }  // namespace
+
+std::string cursor_text(BytesView next, bool reverse) {
+  std::string text(1, cursor_mark(reverse));
+  append_base64(text, next, Base64::url);
+  return text;
+}
 
 std::string_view path_of(std::string_view target) {
   // A proxy may send the whole URL.

@@ -18,6 +18,8 @@ struct Route {
     remove,
     add,
     load,
+    batch_get,
+    batch_delete,
     transaction,
     scan,
     watch,
@@ -34,6 +36,7 @@ struct Route {
   std::string addend;
   ScanRange range;
   std::optional<uint64_t> limit;
+  bool is_page = false;  ///< A scan with ?cursor, which has narrowed `range`.
   ExpiryOptions lifetime;
   uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
@@ -48,6 +51,9 @@ struct Route {
 
 /// The error is the response for the client: 400, 404 or 405.
 tl::expected<Route, HttpResponse> route_of(const HttpRequest& request);
+
+/// Returns the ?cursor of the page that begins at `next` (msg::ScanDone).
+std::string cursor_text(BytesView next, bool reverse);
 
 /// Returns the target's path, not decoded.
 std::string_view path_of(std::string_view target);

@@ -8,6 +8,7 @@
 #include "libkv/command/keys/scan_command.h"
 #include "libkv/command/keys/watch_command.h"
 #include "libkv/frontend/answers.h"
+#include "libkv/gateway/http/batch_get.h"
 #include "libkv/gateway/http/bulk_load.h"
 #include "libkv/gateway/http/key_requests.h"
 
@@ -52,6 +53,11 @@ class Streams::Stream {
     exchange_->write(last_line);
     exchange_->finish(false);
   }
+  /// Ends a stream of records with an error. Returns false.
+  bool end_records(const Error& error) {
+    fail_with(error, JsonLine().null("key").null("value").text("error", error.what).line());
+    return false;
+  }
 
   Streams& owner_;
   const std::shared_ptr<HttpExchange> exchange_;
@@ -63,7 +69,9 @@ class Streams::ScanStream final : public Stream {
  public:
   ScanStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
              const Route& route)
-      : Stream(owner, id, std::move(exchange)), cursor_(route.range, scan_for(route), route.limit) {
+      : Stream(owner, id, std::move(exchange)),
+        cursor_(route.range, scan_for(route), route.limit),
+        is_page_(route.is_page) {
     options_.json_lines = true;
     options_.keys_only = route.keys_only;
     options_.siblings = route.siblings;
@@ -74,12 +82,14 @@ class Streams::ScanStream final : public Stream {
     for (auto& [number, reply] : std::exchange(replies_, {})) {
       is_asking_ = false;
       const auto& page = std::get<msg::ScanDone>(reply);
-      if (const Status taken = cursor_.take(page); !taken) return end(taken.error());
+      if (const Status taken = cursor_.take(page); !taken) return end_records(taken.error());
       write(page);
+      if (is_page_ && (cursor_.is_over() || page_.size() >= kPageBytes))
+        return end_page(page.more ? cursor_text(page.next, cursor_.request().reverse) : "");
     }
     // As with kv-scan, the keys that could be read come before this error.
     if (cursor_.is_over() && cursor_.doubtful() > 0)
-      return end({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
+      return end_records({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
     if (cursor_.is_over()) {
       begin(kJsonLinesType);
       exchange_->finish(true);
@@ -91,6 +101,8 @@ class Streams::ScanStream final : public Stream {
   }
 
  private:
+  static constexpr size_t kPageBytes = 512U << 10;
+
   static msg::ClientScan scan_for(const Route& route) {
     msg::ClientScan scan;
     scan.keyspace = route.keyspace;
@@ -101,25 +113,33 @@ class Streams::ScanStream final : public Stream {
     return scan;
   }
 
-  bool end(const Error& error) {
-    fail_with(error, JsonLine().null("key").null("value").text("error", error.what).line());
+  /// The response is not streamed, because its header must have the cursor.
+  bool end_page(const std::string& cursor) {
+    if (cursor_.doubtful() > 0)
+      return end_records({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
+    HttpHeaders headers{{"Content-Type", kJsonLinesType}, {"Cache-Control", "no-store"}};
+    if (!cursor.empty()) headers.emplace_back("Kv-Cursor", cursor);
+    exchange_->respond({200, std::move(headers), SharedBytes(std::move(page_))});
     return false;
   }
   void write(const msg::ScanDone& page) {
     HttpHeaders headers;
     if (page.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(page.doubtful));
-    begin(kJsonLinesType, std::move(headers));
+    if (!is_page_) begin(kJsonLinesType, std::move(headers));
     const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
     StringSink lines;
     RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
     // The only possible error is a key with siblings, and its line says so.
     for (const msg::KeyRecord& found : page.records)
       static_cast<void>(write_scanned(found, options_, origin, page.has_ttl, writer));
-    exchange_->write(lines.text);
+    if (!is_page_) return exchange_->write(lines.text);
+    page_ += lines.text;
   }
 
   ScanCursor cursor_;
   ScanOptions options_;
+  const bool is_page_;
+  std::string page_;
   bool is_asking_ = false;
 };
 
@@ -200,13 +220,103 @@ class Streams::WatchStream final : public Stream {
   std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
 };
 
-class Streams::LoadStream final : public Stream {
+/// A stream that sends the lines of its request's body through a pipeline.
+class Streams::BatchStream : public Stream {
+ public:
+  BatchStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange, bool is_ordered)
+      : Stream(owner, id, std::move(exchange)),
+        pipeline_(
+            Pipeline::open(owner.link_.client(), {{.is_ordered = is_ordered},
+                                                  owner.timeout_,
+                                                  [&owner, id] { owner.woken_.push_back(id); }})),
+        working_bytes_(BulkLoad::working_bytes(exchange_->request.body, owner.value_bytes_max_)) {
+    ++owner_.batches_;
+    owner_.working_bytes_ += working_bytes_;
+  }
+  ~BatchStream() override {
+    --owner_.batches_;
+    owner_.working_bytes_ -= working_bytes_;
+    count_bytes(0);
+  }
+
+  bool advance() final {
+    // Batches leave most of the memory to single requests.
+    pipeline_->set_bytes_max(owner_.link_.memory_bytes() / 16 / owner_.batches_);
+    const bool goes_on = step();
+    count_bytes(pipeline_->bytes());
+    return goes_on;
+  }
+
+ protected:
+  /// Other requests are served after each step of this size.
+  static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
+
+  /// Returns false once the stream is over.
+  virtual bool step() = 0;
+  void wake_again() { owner_.woken_.push_back(id_); }
+
+  const std::shared_ptr<Pipeline> pipeline_;
+
+ private:
+  void count_bytes(size_t bytes) {
+    owner_.pipeline_bytes_ += bytes - std::exchange(counted_bytes_, bytes);
+  }
+
+  const size_t working_bytes_;
+  size_t counted_bytes_ = 0;
+};
+
+class Streams::GetStream final : public BatchStream {
+ public:
+  GetStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange, const Route& route)
+      : BatchStream(owner, id, std::move(exchange), true),
+        gets_(exchange_->request.body, route, *pipeline_, owner.timeout_, owner.value_bytes_max_) {
+    exchange_->only_reads = true;
+  }
+
+ private:
+  bool step() override {
+    if (exchange_->unsent_bytes() > 0) return true;
+    const Status status = write_some().and_then([this] { return read_some(); });
+    // A short response is held back until it is complete, so that its status shows any error.
+    if (has_begun() || lines_.size() >= kStepBytes || (status && gets_.is_done())) {
+      begin(kJsonLinesType);
+      exchange_->write(std::exchange(lines_, {}));
+    }
+    if (!status) return end_records(status.error());
+    if (gets_.is_done()) exchange_->finish(true);
+    return !gets_.is_done();
+  }
+
+  Status write_some() {
+    for (bool has_reply = true; has_reply && lines_.size() < kStepBytes;) {
+      KV_ASSIGN(has_reply, gets_.append_next(owner_.link_.cluster(), &lines_));
+    }
+    return {};
+  }
+
+  Status read_some() {
+    const size_t end = gets_.offset() + kStepBytes;
+    for (size_t lines = 0; gets_.can_read(); ++lines) {
+      if (lines == kStepLines || gets_.offset() > end) {
+        wake_again();
+        break;
+      }
+      KV_TRY(gets_.read_line());
+    }
+    return {};
+  }
+
+  BatchGet gets_;
+  std::string lines_;
+};
+
+class Streams::LoadStream final : public BatchStream {
  public:
   LoadStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
-             const BulkLoad::Options& options, size_t working_bytes)
-      : Stream(owner, id, std::move(exchange)),
-        load_(exchange_->request.body, options, owner.link_.now(), owner.link_.wall()),
-        working_bytes_(working_bytes) {
+             const BulkLoad::Options& options)
+      : BatchStream(owner, id, std::move(exchange), false),
+        load_(exchange_->request.body, options, *pipeline_, owner.link_.wall()) {
     // Only a reply shows which cluster this is.
     is_probing_ = owner.link_.cluster().is_none() &&
                   exchange_->request.body.find("\"source\"") != std::string::npos;
@@ -216,11 +326,10 @@ class Streams::LoadStream final : public Stream {
       probe.key = SharedBytes::copy_of("source");
       send(0, std::move(probe));
     }
-    owner_.load_bytes_ += working_bytes_;
   }
-  ~LoadStream() override { owner_.load_bytes_ -= working_bytes_; }
 
-  bool advance() override {
+ private:
+  bool step() override {
     if (is_probing_ && std::exchange(replies_, {}).empty()) return true;
     is_probing_ = false;
     if (!load_.is_settled()) store_some();
@@ -233,25 +342,16 @@ class Streams::LoadStream final : public Stream {
     return exchange_->unsent_bytes() > 0 || report_some();
   }
 
- private:
-  /// Other requests are served after each step of this size.
-  static constexpr size_t kStepLines = 256, kStepBytes = 256u << 10;
-
   void store_some() {
-    ClientLink& link = owner_.link_;
-    const Instant now = link.now();
-    for (auto& [number, reply] : std::exchange(replies_, {}))
-      load_.on_reply(number, std::get<msg::PutDone>(reply), now);
     if (owner_.is_stopping_)
-      load_.give_up({ErrorKind::unavailable, "it was not sent, because kv-http is stopping"});
+      pipeline_->refuse_rest(Answer::unavailable, "it was not sent, because kv-http is stopping");
+    load_.take_replies();
     const size_t end = load_.offset() + kStepBytes;
-    // Loads leave most of the memory to single puts.
-    const auto has_room = [&link] { return link.held_bytes() < link.memory_bytes() / 16; };
-    for (size_t lines = 0; load_.can_read(now) && (load_.in_flight() == 0 || has_room()); ++lines) {
-      if (lines == kStepLines || load_.offset() > end) return owner_.woken_.push_back(id_);
-      if (auto next = load_.read_line(now, link.cluster()))
-        send(next->number, std::move(next->put));
-    }
+    size_t lines = 0;
+    for (; lines < kStepLines && load_.offset() <= end && load_.can_read(); ++lines)
+      load_.read_line(owner_.link_.cluster());
+    // The reply to a line that is refused comes at once, and wakes nobody.
+    if (lines > 0 || load_.take_replies()) wake_again();
   }
 
   bool report_some() {
@@ -262,13 +362,12 @@ class Streams::LoadStream final : public Stream {
       has_more = load_.append_next_reject(&rejects);
     exchange_->write(rejects);
     if (!has_more) exchange_->finish(true);
-    owner_.woken_.push_back(id_);
+    wake_again();
     return has_more;
   }
 
   BulkLoad load_;
   bool is_probing_ = false;
-  const size_t working_bytes_;
 };
 
 Streams::Streams(ClientLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed)
@@ -280,30 +379,40 @@ void Streams::begin(const Route& route, std::shared_ptr<HttpExchange> exchange) 
   const uint64_t id = ++last_id_;
   if (route.kind == Route::Kind::scan) {
     streams_[id] = std::make_unique<ScanStream>(*this, id, std::move(exchange), route);
-  } else if (route.kind == Route::Kind::load) {
-    // curl sends an empty body if it cannot read its file.
-    if (exchange->request.body.empty())
-      return exchange->respond(text_response(400, "the body is empty; send JSON Lines"));
-    if (const std::string* type = exchange->request.header("content-type");
-        type != nullptr && type->starts_with("multipart/"))
-      return exchange->respond(text_response(
-          400, "the body is a form; send the lines alone, as curl --data-binary does"));
-    Result<msg::ClientPut> model = put_for(route, exchange->request);
-    if (!model) return exchange->respond(error_response(model.error()));
-    const size_t bytes = BulkLoad::working_bytes(exchange->request.body, value_bytes_max_);
-    if (load_bytes_ > link_.memory_bytes() / 8)
-      return exchange->respond(
-          busy_response("other bulk loads use too much of http.memory; retry"));
-    streams_[id] = std::make_unique<LoadStream>(
-        *this, id, std::move(exchange),
-        BulkLoad::Options{std::move(*model), route.keeps_expiry, value_bytes_max_, timeout_},
-        bytes);
+  } else if (route.kind != Route::Kind::watch) {
+    if (auto refusal = begin_batch(id, route, exchange))
+      return exchange->respond(std::move(*refusal));
   } else if (ScanCursor(route.range, {}).is_over()) {
     return exchange->respond(text_response(400, "no key can be in this range: nothing to watch"));
   } else {
     streams_[id] = std::make_unique<WatchStream>(*this, id, std::move(exchange), route);
   }
   woken_.push_back(id);
+}
+
+/// Returns the response if the batch is refused.
+std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route,
+                                                 const std::shared_ptr<HttpExchange>& exchange) {
+  // curl sends an empty body if it cannot read its file.
+  if (exchange->request.body.empty())
+    return text_response(400, "the body is empty; send JSON Lines");
+  if (const std::string* type = exchange->request.header("content-type");
+      type != nullptr && type->starts_with("multipart/"))
+    return text_response(400,
+                         "the body is a form; send the lines alone, as curl --data-binary does");
+  if (working_bytes_ > link_.memory_bytes() / 8)
+    return busy_response("other bulk loads and batches use too much of http.memory; retry");
+  if (route.kind == Route::Kind::batch_get) {
+    streams_[id] = std::make_unique<GetStream>(*this, id, exchange, route);
+    return std::nullopt;
+  }
+  Result<msg::ClientPut> model = put_for(route, exchange->request);
+  if (!model) return error_response(model.error());
+  model->time_left = timeout_;
+  streams_[id] = std::make_unique<LoadStream>(
+      *this, id, exchange,
+      BulkLoad::Options{std::move(*model), route.keeps_expiry, value_bytes_max_});
+  return std::nullopt;
 }
 
 void Streams::advance() {

@@ -1,4 +1,4 @@
-// Scans, watches and bulk loads, whose responses are streamed. Each produces more only when its
+// Scans, watches and batches, whose responses are streamed. Each produces more only when its
 // client has read what there is. Pure, apart from the link. Not thread-safe.
 #pragma once
 
@@ -21,31 +21,35 @@ class Streams {
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
 
-  /// REQUIRES: the route is a scan, a watch or a bulk load.
+  /// REQUIRES: the route is a scan, a watch, a bulk load or another batch.
   void begin(const Route& route, std::shared_ptr<HttpExchange> exchange);
   /// Goes on with the streams that have news or are due.
   void advance();
   Instant next_wake() const { return woken_.empty() ? next_wake_ : Instant::min(); }
-  /// Ends all watches and bulk loads, now and from now on. Scans go on.
+  /// Ends all watches and batches of writes, now and from now on. Reads go on.
   void begin_stop();
   /// Ends the present watches, which would otherwise outlive the token that admitted them.
   void on_token_changed();
   size_t size() const { return streams_.size(); }
-  /// Estimates the memory of the bulk loads, without their bodies.
-  size_t held_bytes() const { return load_bytes_; }
+  /// Estimates the memory of the batches, without their bodies.
+  size_t held_bytes() const { return working_bytes_ + pipeline_bytes_; }
 
  private:
   class Stream;
   class ScanStream;
   class WatchStream;
+  class BatchStream;
   class LoadStream;
+  class GetStream;
+  std::optional<HttpResponse> begin_batch(uint64_t id, const Route& route,
+                                          const std::shared_ptr<HttpExchange>& exchange);
   void advance(uint64_t id);
 
   ClientLink& link_;
   const Duration timeout_;
   const size_t value_bytes_max_;
   Random random_;
-  size_t load_bytes_ = 0;
+  size_t batches_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
   std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
   std::vector<uint64_t> woken_;
   uint64_t last_id_ = 0;

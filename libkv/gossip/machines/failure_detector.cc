@@ -113,6 +113,13 @@ void FailureDetector::on_daemons_up(uint8_t daemons_up, Instant now, GossipActio
   gossip(actions);
 }
 
+void FailureDetector::on_slow_peers(msg::Members members, GossipActions& actions) {
+  if (members == slow_peers_) return;
+  slow_peers_ = std::move(members);
+  ++own_changes_;
+  gossip(actions);
+}
+
 void FailureDetector::on_tick(Instant now, GossipActions& actions) {
   if (now < next_tick_) return;
   notice_stall(now);
@@ -163,8 +170,13 @@ void FailureDetector::tell(MemberNumber to, GossipActions& actions) {
   message.from = settings_.self;
   message.epoch = epoch_;
   message.rows.reserve(std::min(settings_.rows_per_message_max, table_.rows().size() + 1));
-  message.rows.push_back(
-      {settings_.self, start_number_, counter_, daemons_up_, {}, capabilities_of(release_)});
+  message.rows.push_back({settings_.self,
+                          start_number_,
+                          counter_,
+                          daemons_up_,
+                          {},
+                          capabilities_of(release_),
+                          slow_peers_});
   ++messages_;
   add_urgent_rows(message);
   add_rows_in_turn(message);
@@ -205,9 +217,9 @@ std::map<MemberNumber, MemberLiveness> FailureDetector::liveness() const {
     const unsigned told =
         row.liveness == Liveness::alive ? row.daemons_up : row.daemons_up & ~kIsUnheard;
     all[row.member] = {row.liveness, static_cast<uint8_t>(told | (row.is_unheard ? kIsUnheard : 0)),
-                       row.release()};
+                       row.release(), row.slow_peers};
   }
-  if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_, release_};
+  if (in_map_) all[settings_.self] = {Liveness::alive, daemons_up_, release_, slow_peers_};
   return all;
 }
 

@@ -49,6 +49,8 @@ class FailureDetector {
   void on_heartbeats(const msg::Heartbeats& heartbeats, Instant now, GossipActions& actions);
   /// The daemons of this member that run, as bits by DaemonKind. A change is told at once.
   void on_daemons_up(uint8_t daemons_up, Instant now, GossipActions& actions);
+  /// The members that this one's coordinator reports as slow. A change is told at once.
+  void on_slow_peers(msg::Members members, GossipActions& actions);
   /// Sets the release that this member announces.
   void announce(Release release) {
     own_changes_ += std::exchange(release_, release) != release ? 1 : 0;
@@ -91,6 +93,7 @@ class FailureDetector {
   uint64_t start_number_;
   uint64_t counter_ = 0;
   uint8_t daemons_up_;
+  msg::Members slow_peers_;
   Instant node_awaited_until_;  ///< Until then, the own kv-node may just not have reported yet.
   Release release_ = kOwnRelease;
   uint64_t own_changes_ = 0;

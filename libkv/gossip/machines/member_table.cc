@@ -93,12 +93,12 @@ void MemberTable::rise(MemberRow& row, const msg::HeartbeatRow& heard, bool dire
   // Only steady life teaches: not the time before it was heard, nor an outage.
   const bool steady = row.risen && row.start == heard.start && row.liveness == Liveness::alive;
   if (steady) row.history.add(now - row.rose_at);
-  if (row.start != heard.start || row.daemons_up != heard.daemons_up || !row.suspicions.empty()) {
-    make_urgent(row);
-  }
-  if (row.daemons_up != heard.daemons_up || row.capabilities != heard.capabilities) ++changes_;
+  const bool has_news = row.daemons_up != heard.daemons_up || row.slow_peers != heard.slow_peers;
+  if (row.start != heard.start || has_news || !row.suspicions.empty()) make_urgent(row);
+  if (has_news || row.capabilities != heard.capabilities) ++changes_;
   row.risen = row.risen || direct || row.was_heard();
   row.capabilities = heard.capabilities;
+  row.slow_peers = heard.slow_peers;
   row.start = heard.start;
   row.counter = heard.counter;
   row.daemons_up = heard.daemons_up;

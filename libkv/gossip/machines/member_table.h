@@ -37,6 +37,7 @@ struct MemberRow {
   uint64_t counter = 0;
   uint8_t daemons_up = 0;
   Capabilities capabilities = 0;  ///< As the member has last announced them.
+  msg::Members slow_peers;
   /// Its heartbeat was seen to rise, or came from itself: a number told once by another proves
   /// nothing, it may be long dead.
   bool risen = false;
@@ -53,7 +54,7 @@ struct MemberRow {
   Release release() const { return was_heard() ? release_of(capabilities) : 0; }
   bool is_suspected_by(MemberNumber suspecter) const;
   msg::HeartbeatRow to_message() const {
-    return {member, start, counter, daemons_up, suspicions, capabilities};
+    return {member, start, counter, daemons_up, suspicions, capabilities, slow_peers};
   }
 };
 

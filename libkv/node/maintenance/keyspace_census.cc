@@ -74,7 +74,7 @@ void KeyspaceCensus::on_tick() {
 bool KeyspaceCensus::is_countable(const PartitionKey& partition) const {
   return core_.store.leaves.state(partition) != Leaves::State::unknown &&
          !core_.partitions.refilling.contains(partition) &&
-         !contains(core_.partitions.filling.list(), partition);
+         !standing_of(*core_.partitions.map->row(partition), core_.partitions.member).filling;
 }
 
 /// Takes up the keyspace with the next id. Returns false at the end of a round.

@@ -5,8 +5,25 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer_to.h"
+#include "libkv/ring/row_sync.h"
 
 namespace kv {
+
+namespace {
+
+bool is_lowered(const ClusterMap& map, const PartitionKey& partition) {
+  const Placement* placement = map.placement(partition.placement);
+  return placement != nullptr && placement->is_falling();
+}
+
+/// Returns true if the next step of the row needs the member's replica to be whole.
+bool is_relied_on(const ClusterMap& map, const PartitionRow& row, MemberNumber member) {
+  if (std::ranges::count(row.slots, member, &Slot::successor) > 0) return true;
+  return is_slot(row, member) && (std::ranges::any_of(row.slots, &Slot::is_dropping) ||
+                                  slot_awaiting_sync(map, row) != nullptr);
+}
+
+}  // namespace
 
 /// False: it could not be applied, and the asker knows why.
 template <typename Request>
@@ -69,17 +86,15 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   told.filling = core_.partitions.filling.list();
   const bool looks_for_damage = core_.damage_met || core_.checks_after_damage > 0;
   for (const PartitionKey& partition : core_.partitions.refilling.list())
-    if (has_registers(partition)) told.silent.push_back(partition);
+    if (has_registers(partition) || is_lowered(*core_.partitions.map, partition))
+      told.silent.push_back(partition);
   for (const auto& [partition, changed] : core_.partitions.refilling.returning())
     if (changed != 0) told.returning.push_back(partition);
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
-      // The owner must keep its copy for as long as its successor's does not count, or may be
-      // damaged.
-      const bool succeeds = std::ranges::count(placement.table[id].slots, core_.partitions.member,
-                                               &Slot::successor) > 0;
-      if (succeeds &&
+      // No replica is given up while one that is to replace it does not count, or may be damaged.
+      if (is_relied_on(*core_.partitions.map, placement.table[id], core_.partitions.member) &&
           (looks_for_damage || core_.partitions.is_silent(partition) ||
            core_.store.leaves.may_be_damaged(partition)) &&
           !contains(told.filling, partition))
@@ -89,6 +104,14 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
         told.hints.push_back(partition);
     }
   }
+  // A full disk cannot take part in the second comparison, and its removal waits for the move.
+  if (core_.store.disk_is_full)
+    std::erase_if(told.filling, [this](const PartitionKey& partition) {
+      const ClusterMap& map = *core_.partitions.map;
+      const Slot* slot = slot_awaiting_sync(map, *map.row(partition));
+      return slot != nullptr && slot->stage == SlotStage::read_new &&
+             slot->successor != core_.partitions.member;
+    });
   core_.answers.answer(asker, told);
 }
 
@@ -175,7 +198,19 @@ void OwedAnswers::on(Asker asker, const msg::OwedPaid& request, Instant) {
       core_.partitions.refilling.forget(partition);
     }
   }
+  note_synced_when_durable(request);
   answer_when_durable(asker, request, answer);
+}
+
+/// Equal trees may rest on writes that a crash would still take from this replica.
+void OwedAnswers::note_synced_when_durable(const msg::OwedPaid& request) {
+  if (request.synced.empty()) return;
+  core_.store.durable.when_all_durable([this, request](const Status& durable) {
+    Standing standing;
+    for (const PartitionKey& partition : request.synced)
+      if (durable && core_.partitions.place(request.epoch, partition, &standing) == Answer::ok)
+        core_.partitions.filling.became_level(partition);
+  });
 }
 
 }  // namespace kv

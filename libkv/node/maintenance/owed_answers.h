@@ -25,6 +25,7 @@ class OwedAnswers {
   void return_to_rounds();
 
  private:
+  void note_synced_when_durable(const msg::OwedPaid& request);
   bool has_registers(const PartitionKey& partition) const;
   bool returns_by_steps(const PartitionKey& partition) const;
   template <typename Request>

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "libkv/node/partitions/standing.h"
+#include "libkv/ring/row_sync.h"
 
 namespace kv {
 
@@ -11,7 +12,7 @@ void Filling::set_map(const ClusterMap& map, MemberNumber member) {
   for (const Placement& placement : map.placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionRow& row = placement.table[id];
-      if (!standing_of(row, member).filling) continue;
+      if (!standing_of(row, member).filling && !must_sync(map, row, member)) continue;
       const PartitionKey partition{placement.id, id};
       const auto known = before.find(partition);
       const bool stands = known != before.end() && known->second.changed == row.changed;

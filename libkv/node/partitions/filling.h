@@ -1,5 +1,5 @@
-// The partitions that this member fills as a successor. Until a copy is level with its slot's owner
-// the move waits: what is said here leads to the next step (ring/ring_moves.h).
+// The partitions that this member fills as a successor, or must compare with all other replicas
+// (ring/row_sync.h). The next step of the row waits until the copy is level (ring/ring_moves.h).
 //
 // In memory only: after a restart copies are compared once more, which costs little. That one was
 // found level holds until its row changes. Lives on the loop's thread.

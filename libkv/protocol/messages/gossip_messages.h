@@ -28,8 +28,9 @@ struct HeartbeatRow {
   uint8_t daemons_up = 0;
   std::vector<Suspicion> suspicions;
   Capabilities capabilities = 0;  ///< Of its oldest daemon.
-  KV_FIELDS(a, b, c, d, e, f)
-  static constexpr size_t kLaterFields = 1;
+  Members slow_peers = {};        ///< As in Watch.
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 2;
 };
 
 /// One's table, to a few random members each interval. Not answered. The map's epoch rides along:
@@ -131,16 +132,18 @@ struct Watch {
   Capabilities capabilities = 0;
   bool is_displaced = false;  ///< The map's endpoint does not lead to it (endpoint_check.h).
   Duration sent_at{};         ///< By the daemon's monotonic clock.
-  KV_FIELDS(a, b, c, d, e, f, g, h)
-  static constexpr size_t kLaterFields = 4;
+  Members slow_peers = {};    ///< Those that a coordinator finds far slower than the others.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  static constexpr size_t kLaterFields = 5;
 };
 struct MemberSeen {
   MemberNumber member = 0;
   Liveness liveness = Liveness::down;
   uint8_t daemons_up = 0;
   Release release = 0;
-  KV_FIELDS(a, b, c, d)
-  static constexpr size_t kLaterFields = 1;
+  Members slow_peers = {};  ///< As in Watch.
+  KV_FIELDS(a, b, c, d, e)
+  static constexpr size_t kLaterFields = 2;
 };
 /// Which clock a member's daemons are to use. On the wire: never change.
 enum class TimeSource : uint8_t {

@@ -327,7 +327,10 @@ struct OwedPaid {
   uint64_t life = 0;  ///< As OwedTold reported it; the node refuses another one. 0: any.
   /// These are level, too, but go on refilling, as a cp or strict keyspace has lost a write quorum.
   std::vector<PartitionKey> caught_up;
-  KV_FIELDS(a, b, c, d, e, f)
+  /// These have been compared with all other replicas for ring/row_sync.h. That ends no refill.
+  std::vector<PartitionKey> synced = {};
+  KV_FIELDS(a, b, c, d, e, f, g)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// What do moves of partitions wait for at this node? Answered by MoveStatusTold.
@@ -341,7 +344,7 @@ struct MoveStatusTold {
   RequestId id = 0;
   Answer answer = Answer::ok;
   Epoch epoch = 0;                    ///< Of the map that the node holds durably.
-  std::vector<PartitionKey> filling;  ///< Its copies as a successor that are not level yet.
+  std::vector<PartitionKey> filling;  ///< As in MoveWord.
   std::vector<PartitionKey> hints;    ///< It is leaving these, and still holds hints.
   /// Copies with linearizable keys that had lost something: those that are not level yet, and those
   /// that are, and take part in rounds again once their row has changed.

@@ -84,9 +84,11 @@ void HintReplay::plan(msg::Hint hint) {
     std::set<MemberNumber> members;
     for (const MemberNumber member : members_of(slot))
       if (!view_.map->is_dead(member)) members.insert(member);
+    all.insert(members.begin(), members.end());
+    // The others may have been compared with this replica already.
+    if (slot.is_dropping()) continue;
     for (const MemberNumber member : members)
       of_slot[member].merge(KV_PLANTED(hint_for_one_of_two) ? std::set{member} : std::set(members));
-    all.insert(members.begin(), members.end());
   }
   const size_t index = page_.size();
   std::set<MemberNumber> targets;

@@ -10,10 +10,11 @@
 //                      ▼
 //                    page done ──▶ next page, or idle until the next tick
 //
-// A hint for a slot that moves goes to its owner and its successor, one for a member that is no
-// longer an owner to all present ones; it is struck when all of them have acknowledged. The hint
-// may grow meanwhile: the node then keeps it, since the digest differs. Beside clients it rests
-// between two pages (pace.h). Pure; one at a time a page, windows per owner.
+// A hint for a slot that moves goes to its owner and its successor, one for a member that is not
+// an owner, or whose slot is being dropped, to all owners; it is struck when all of them have
+// acknowledged. The hint may grow meanwhile: the node then keeps it, since the digest differs.
+// Beside clients it rests between two pages (pace.h). Pure; one at a time a page, windows per
+// owner.
 #pragma once
 
 #include <cstdint>

@@ -7,6 +7,7 @@
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/ring_moves.h"
+#include "libkv/ring/row_sync.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
@@ -35,7 +36,9 @@ const Slot* PartitionPeers::filled_slot(const PartitionKey& partition) const {
 
 std::set<MemberNumber> PartitionPeers::sources(const PartitionKey& partition) const {
   const Slot* slot = filled_slot(partition);
-  if (slot == nullptr || view_.map->is_dead(slot->owner)) return other_slots(partition);
+  if (slot == nullptr || view_.map->is_dead(slot->owner) ||
+      slot_awaiting_sync(*view_.map, *view_.map->row(partition)) != nullptr)
+    return other_slots(partition);
   // An additional copy must have every write, or one more slot would lack it (raise_copies.h).
   const bool is_additional = has_two_slots(*view_.map->row(partition), slot->owner);
   if (is_additional && !KV_PLANTED(raise_from_one_copy) && !KV_PLANTED(raise_at_once))

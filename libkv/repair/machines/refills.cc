@@ -8,12 +8,16 @@
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/ring_moves.h"
+#include "libkv/ring/row_sync.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
 
 std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant now) {
   if (std::exchange(life_, listed.life) != listed.life) refilling_.clear();
+  // A replica that has only now lost data needs new proofs, whatever it was listed for before.
+  for (const PartitionKey& partition : listed.incomplete)
+    if (!incomplete_.contains(partition)) refilling_.erase(partition);
   incomplete_ = {listed.incomplete.begin(), listed.incomplete.end()};
   accepted_ = {listed.accepted.begin(), listed.accepted.end()};
   const bool moves_are_paused = peers_.view().map && peers_.view().map->moves_paused;
@@ -157,7 +161,10 @@ void Refills::tell_if_level(const PartitionKey& partition, RepairActions* action
   level.life = life_;
   level.id = ids_.next();
   level.epoch = peers_.view().epoch();
-  (ends ? level.level : level.caught_up).push_back(partition);
+  const PartitionRow* row = peers_.view().map ? peers_.view().map->row(partition) : nullptr;
+  const bool only_syncs = !incomplete_.contains(partition) && row != nullptr &&
+                          must_sync(*peers_.view().map, *row, peers_.self());
+  (!ends ? level.caught_up : only_syncs ? level.synced : level.level).push_back(partition);
   actions->sends.push_back({peers_.self(), std::move(level)});
   if (ends) refilling_.erase(refilling);
 }

@@ -1,5 +1,6 @@
-// The replicas of this member that fill or refill. A refill ends once exchanges with all other
-// slots have ended equal since it was listed.
+// The replicas of this member that fill, refill, or must be in sync before another one is given up
+// (ring/row_sync.h). A refill ends once exchanges with all other slots have ended equal since it
+// was listed.
 //
 // One of those slots must have a whole copy. If none has, the refill goes on, and the loss stays
 // visible, until an admin accepts it. A copy that has missed a purge is dropped only once a whole

@@ -16,6 +16,7 @@ unit_tests += {'coordinator': files(
   'plan/member_silence_test.cc',
   'plan/node_clock_test.cc',
   'plan/routing_test.cc',
+  'plan/slow_verdict_test.cc',
   'put/put_machine_test.cc',
   'read/get_machine_test.cc',
   'read/scan_machine_test.cc',

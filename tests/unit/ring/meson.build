@@ -1,5 +1,6 @@
 unit_tests += {'ring': files(
   'cluster_map_test.cc',
+  'lower_copies_test.cc',
   'map_change_test.cc',
   'member_checks_test.cc',
   'member_settings_test.cc',

@@ -167,8 +167,14 @@ TEST(PlacementTable, SaysWhereWeightsCannotBeFollowed) {
   ASSERT_EQ(plan.warnings.size(), 1u);
   EXPECT_EQ(
       plan.warnings[0],
-      "slots in proportion to weight: the labels keep 4 of 4 members from it; member 3 has 64 "
-      "slots instead of 186.4");
+      "with N=3, no member can have more than one replica of each partition, so 4 of 4 members "
+      "differ from their weight: member 3 has 64 replicas instead of 186.4");
+}
+
+TEST(PlacementTable, NamesThePlacementOrTheLabelsAsTheCauseOfAnImbalance) {
+  const auto counted = plan_of(placement(3, {{"dc0", 2}, {"dc2", 1}}), 6, alike(9, 3));
+  EXPECT_TRUE(counted.warnings.at(0).starts_with("the placement dc0=2,dc2=1 sets"));
+  EXPECT_TRUE(plan_of(placement(3), 6, alike(7, 3)).warnings.at(0).starts_with("the labels keep"));
 }
 
 TEST(PlacementTable, AMemberWithoutWeightGetsNothing) {
@@ -195,14 +201,14 @@ TEST(PlacementTable, RefusesWhatCannotBe) {
     EXPECT_FALSE(plan.has_value());
     return plan ? std::string() : plan.error().what;
   };
-  EXPECT_EQ(refusal(placement(3), alike(2)),
-            "placement: 3 copies need as many members on hosts of their own; 2 members on 2 hosts "
-            "may own (labels.host in their kv.toml)");
+  EXPECT_EQ(
+      refusal(placement(3), alike(2)),
+      "N=3 needs as many members, but only 2 can hold replicas: add members, or use a lower N");
   auto one_host = alike(3);
   for (auto& m : one_host) m.labels.host = "h";
   EXPECT_NE(refusal(placement(2), one_host).find("3 members on 1 hosts"), std::string::npos);
   EXPECT_EQ(refusal(placement(2, {{"dc9", 2}}), alike(3)),
-            "placement: no member may own in data centre dc9");
+            "placement: data centre dc9 has no active member");
   EXPECT_EQ(refusal(placement(2, {{"dc0", 2}}), alike(3, 3)),
             "placement: 2 copies asked for in data centre dc0, which has 1 hosts");
   EXPECT_EQ(refusal(placement(3, {{"dc0", 2}}), alike(3)),

@@ -104,30 +104,6 @@ TEST(RaiseCopiesTest, RepeatingTheCommandKeepsTheWiderQuorums) {
   EXPECT_EQ(map.keyspaces[0].r, 3);
 }
 
-/// The new member dies after the step. The copies are then made equal, so only later writes matter.
-TEST(RaiseCopiesTest, ARaiseThatLacksHostsIsGivenUpAndQuorumsStillMeet) {
-  const auto expect_to_meet = [](const ClusterMap& writer, const ClusterMap& reader) {
-    for (const Members& written : quorums(writer, writer.keyspaces[0].w))
-      for (const Members& read : quorums(reader, reader.keyspaces[0].r))
-        ASSERT_NE(std::ranges::find_first_of(read, written), read.end());
-  };
-  for (uint64_t n = 2; n <= 4; ++n)
-    for (uint64_t w = 1; w <= n; ++w) {
-      SCOPED_TRACE(::testing::Message() << "N " << n << " W " << w);
-      const auto last = static_cast<MemberNumber>(n + 1);
-      ClusterMap map = map_with(last, {.n = n, .r = n + 1 - w, .w = w});
-      map = with_changed_keyspace(map, "default", {.n = n + 1}).value();
-      ASSERT_TRUE(advance_moves(&map));
-      EXPECT_FALSE(with_changed_keyspace(map, "default", {.n = n})) << "the raise can still end";
-      map = with_state(map, last, MemberState::dead).value();
-      const ClusterMap lowered = with_changed_keyspace(map, "default", {.n = n}).value();
-      EXPECT_FALSE(lowered.placements[0].grows);
-      EXPECT_EQ(lowered.placements[0].final_n(), n);
-      expect_to_meet(map, lowered);
-      expect_to_meet(lowered, map);
-    }
-}
-
 TEST(RaiseCopiesTest, MoreCopiesThanHostsAreRefused) {
   EXPECT_FALSE(with_changed_keyspace(map_with(4, {.n = 3}), "default", {.n = 5}));
 }

@@ -134,7 +134,6 @@ TEST(RingMoves, MoreCopiesAreMadeOneAfterTheOther) {
   EXPECT_EQ(map.keyspaces[0].w, 2);
   EXPECT_EQ(slots_of(map), (Slots{{1, 16}, {2, 16}, {3, 16}}));
   EXPECT_FALSE(map.placements[0].grows);
-  EXPECT_FALSE(with_changed_keyspace(map, "default", {.n = 2})) << "N only rises";
 }
 
 TEST(RingMoves, NothingBeginsToMoveWhilePaused) {

@@ -82,7 +82,6 @@ TEST(Shortage, OnlyADeadMembersEndpointsAreFree) {
 
 TEST(Shortage, ALostDataCentreIsGivenUpAndAnotherOneAdded) {
   const KeyspaceChange give_up{.counts = {{"a", 2}}};
-  EXPECT_FALSE(with_changed_keyspace(map_of_two_centres(), "default", give_up)) << "b still runs";
   ClusterMap map = with_dead(map_of_two_centres(), {4, 5});
   EXPECT_EQ(shortage_text(map, default_placement(map)), "keyspace default needs 2 more hosts in b");
   map = with_changed_keyspace(map, "default", give_up).value();
@@ -103,12 +102,11 @@ TEST(Shortage, ALostDataCentreIsGivenUpAndAnotherOneAdded) {
   EXPECT_EQ(living_copies(map, "c"), 2u);
 }
 
-TEST(Shortage, NFallsOnlyByTheCopiesOfDeadMembers) {
-  const ClusterMap map = with_dead(map_with(5, {.n = 5}), {5});
-  EXPECT_FALSE(with_changed_keyspace(map, "default", {.n = 3}));
-  const ClusterMap next = with_changed_keyspace(map, "default", {.n = 4}).value();
-  EXPECT_EQ(living_copies(next), 4u);
-  EXPECT_EQ(default_placement(next).table[0].changed, next.epoch);
+TEST(Shortage, TheSlotsOfDeadMembersAreDroppedFirst) {
+  ClusterMap map = with_dead(map_with(5, {.n = 5}), {2});
+  map = with_changed_keyspace(map, "default", {.n = 4}).value();
+  while (default_placement(map).n == 5) ASSERT_TRUE(advance_moves(&map));
+  EXPECT_EQ(living_copies(map), 4u);
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ class Import {
         source_(std::move(source)),
         options_(options),
         messages_(messages),
-        window_(session.client(), {}, [this](const Found& found, const ClientReply& reply) {
+        window_(session.client(), [this](const Found& found, const ClientReply& reply) {
           on_stored(found, std::get<msg::PutDone>(reply));
         }) {}
 
@@ -94,6 +94,11 @@ class Import {
     std::string key, type;
     size_t size = 0;  ///< Bytes of a string, or elements of another type.
   };
+
+  bool must_stop() const {
+    return code_ == ExitCode::denied || code_ == ExitCode::unavailable ||
+           code_ == ExitCode::unknown || lacks_keyspace_;
+  }
 
   Status check_still_has(uint64_t id) {
     const std::string& name = session_.settings().keyspace;
@@ -151,8 +156,7 @@ class Import {
       KV_TRY(copy(keys));
       const Instant now = session_.clock().now();
       if (progress_.is_due(now)) progress_.show("copied " + std::to_string(copied_keys()), now);
-    } while (cursor != "0" && code_ != ExitCode::denied && code_ != ExitCode::unavailable &&
-             code_ != ExitCode::unknown && !lacks_keyspace_);
+    } while (cursor != "0" && !must_stop());
     return cursor == "0" ? Status()
                          : fail(ErrorKind::unavailable, "not all keys were read: run it again");
   }
@@ -221,12 +225,10 @@ class Import {
     auto put = session_.request<msg::ClientPut>();
     put.value = SharedBytes(encode_value(*value));
     if (put.value.size() > session_.settings().value_bytes_max) return leave_oversized(found);
-    put.put = session_.client().next_put_id();
     put.key = SharedBytes::copy_of(found.key);
     if (expiry) put.expires_at = *expiry;
     if (options_.keep_existing) put.condition = ConditionKind::absent;
-    const size_t bytes = put.key.size() + put.value.size() + 200;
-    window_.add(found, std::move(put), bytes);
+    window_.add(found, std::move(put));
   }
 
   void on_stored(const Found& found, const msg::PutDone& done) {
@@ -238,6 +240,9 @@ class Import {
     const Error error = error_of_change(done.answer, done.detail);
     code_ = combine(code_, exit_code_of(error.kind));
     if (leave("not stored")) messages_.say(found.key, error);
+    if (must_stop())
+      window_.refuse_rest(done.answer == Answer::unknown ? Answer::unavailable : done.answer,
+                          done.detail);
   }
 
   void leave_oversized(const Found& found) {

@@ -8,6 +8,7 @@
 #include "libkv/client/admin_network.h"
 #include "libkv/command/admin/member_guards.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/remedies.h"
 #include "tests/unit/command/status/survey_sample.h"
 
 namespace kv {

@@ -98,7 +98,8 @@ struct Cluster {
     if (!change.endpoint.empty()) change.newcomer = newcomer(next_number++);
     KV_ASSIGN(ClusterMap next, apply(change, map));
     if (change.action == MemberChange::Action::dead) {
-      if (!gives_up_copies) KV_TRY(check_last_copies(map, change.member, {}));
+      if (!gives_up_copies)
+        KV_TRY(check_given_up(map, change.member, last_copies_at(map, change.member), {}));
       KV_TRY(check_voters_remain(map, change.member));
     } else {
       KV_TRY(check_no_shorter(map, next));
@@ -326,6 +327,16 @@ TEST(Remedies, ARaiseIntoALostDataCentreIsGivenUp) {
   ASSERT_TRUE(cluster.run(command));
   cluster.rest();
   EXPECT_TRUE(is_at_rest(cluster.map));
+}
+
+TEST(Remedies, FewerReplicasKeepThoseThatAnUnfinishedLoweringHasLeft) {
+  ClusterMap map = map_with(5, {.name = "other", .n = 1});
+  for (MemberInfo& member : map.members) member.labels.dc = member.number <= 3 ? "a" : "b";
+  map = with_keyspace(map, {.counts = {{"a", 3}, {"b", 2}}}).value();
+  map = with_changed_keyspace(map, "default", {.counts = {{"a", 3}}}).value();
+  const Cluster cluster{with_state(map, 3, MemberState::dead).value()};
+  const std::string command = remedy_by_fewer_replicas(cluster.survey(), "default");
+  EXPECT_TRUE(command.ends_with(" a=2,b=2") || command.ends_with(" b=2,a=2")) << command;
 }
 
 }  // namespace

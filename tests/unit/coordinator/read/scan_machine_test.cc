@@ -205,6 +205,28 @@ TEST(ScanMachine, AScanIsCompleteUnlessTheUnreadMembersFormAWriteQuorum) {
   }
 }
 
+TEST(ScanMachine, WhileASlotIsDroppedACompleteScanRulesOutTheOldAndTheNextWriteQuorum) {
+  const auto answer = [](uint8_t n, SlotStage stage, MemberNumber one, MemberNumber other) {
+    ScanWorld world(n, 1, true, n);
+    world.ring.map.keyspaces[0].w = static_cast<uint8_t>(n / 2 + 1);
+    for (PartitionRow& row : world.ring.map.placements[0].table) row.slots.back().stage = stage;
+    world.take_down(one);
+    world.take_down(other);
+    return world.page(covering()).answer;
+  };
+  EXPECT_EQ(answer(3, SlotStage::drop_syncing, 2, 3), Answer::unavailable);
+  EXPECT_EQ(answer(4, SlotStage::drop_syncing, 2, 3), Answer::ok);
+  EXPECT_EQ(answer(4, SlotStage::drop_unread, 2, 3), Answer::unavailable);
+}
+
+TEST(ScanMachine, ACompleteScanAlsoAsksADroppedReplicaThatNoReadCounts) {
+  ScanWorld world(3, 1, true, 3);
+  world.ring.map.keyspaces[0].w = 1;
+  for (PartitionRow& row : world.ring.map.placements[0].table)
+    std::ranges::find(row.slots, 3, &Slot::owner)->stage = SlotStage::drop_unread;
+  EXPECT_EQ(world.page(covering()).answer, Answer::ok);
+}
+
 TEST(ScanMachine, ACompleteScanAsksMembersThatSeemToBeDown) {
   ScanWorld world(5, 2);
   world.put(4, "a", 1);

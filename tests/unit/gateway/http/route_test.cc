@@ -35,6 +35,30 @@ TEST(HttpRoute, AParameterOfAnotherRouteIsRefused) {
   EXPECT_EQ(status_of("DELETE", "/v1/s/?prefix=a"), 400u);
 }
 
+TEST(HttpRoute, ABatchTakesOnlyItsOwnParameters) {
+  EXPECT_EQ(route_of({"POST", "/v1/s/?get&r=1&siblings"}).value().kind, Route::Kind::batch_get);
+  EXPECT_EQ(route_of({"POST", "/v1/s/?delete&w=1"}).value().kind, Route::Kind::batch_delete);
+  for (const char* target : {"/v1/s/?get&delete", "/v1/s/?txn&get", "/v1/s/?get&w=1",
+                             "/v1/s/?delete&ttl=1h", "/v1/s/?delete&sibling", "/v1/s/a?delete"})
+    EXPECT_EQ(status_of("POST", target), 400u) << target;
+  EXPECT_EQ(status_of("GET", "/v1/s/?delete"), 400u);
+}
+
+TEST(HttpRoute, ACursorOnlyNarrowsItsRange) {
+  const auto range_of = [](const std::string& query, const std::string& next, bool reverse) {
+    const std::string target = "/v1/s/?" + query + "&cursor=" + cursor_text(next, reverse);
+    const ScanRange range = route_of({"GET", target}).value().range;
+    return range.from.value_or("") + ".." + range.to.value_or("");
+  };
+  EXPECT_EQ(range_of("from=c&to=x", "m\xff", false), "m\xff..x");
+  EXPECT_EQ(range_of("from=c&to=x", "a", false), "c..x");
+  EXPECT_EQ(range_of("reverse&from=c", "m", true), "c..m");
+  EXPECT_EQ(range_of("reverse&to=x", "z", true), "..x");
+  for (const char* query :
+       {"cursor=!", "cursor=f!", "cursor=rYQ", "cursor&limit=0", "cursor&watch"})
+    EXPECT_EQ(status_of("GET", std::string("/v1/s/?") + query), 400u) << query;
+}
+
 RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
   const auto rest =
       *rc::gen::container<std::string>(rc::gen::elementOf(std::string("/?&=%+.a0key")));

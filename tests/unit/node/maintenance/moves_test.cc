@@ -63,6 +63,17 @@ TEST_F(MovesTest, DamageInAnUnknownPlaceHoldsAllMoves) {
   EXPECT_EQ(status().filling.size(), 4u);
 }
 
+TEST_F(MovesTest, AFullDiskIsExcusedFromTheSecondComparisonOfARaise) {
+  ClusterMap map = *map_with_rows(5, [](PartitionRow& row) {
+    row.slots.push_back({3, 6, SlotStage::read_new});
+  });
+  map.keyspaces[0].w_quorum = Quorum::local;
+  open(1, share(map));
+  EXPECT_EQ(status().filling.size(), 4u);
+  replica->note_full_disk(true);
+  EXPECT_TRUE(status().filling.empty());
+}
+
 TEST_F(MovesTest, ARestartHasThemComparedAgain) {
   open(6, map_with_rows(5, moving(SlotStage::write_both)));
   tell_level(status().filling[0]);

@@ -546,7 +546,8 @@ Duration rest_among(MemberNumber fillers) {
   ClusterMap map = *world.view().map;
   PartitionRow& row = map.placements[0].table[0];
   for (MemberNumber i = 1; i < fillers; ++i) {
-    row.slots[i - 1u].successor = static_cast<MemberNumber>(10 + i);
+    map.members.emplace_back().number = static_cast<MemberNumber>(10 + i);
+    row.slots[i - 1u].successor = map.members.back().number;
     row.slots[i - 1u].stage = SlotStage::write_both;
   }
   AntiEntropy machine = world.machine(row.slots[2].successor);

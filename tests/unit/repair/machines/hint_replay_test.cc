@@ -286,6 +286,18 @@ TEST_F(HintReplayTest, AHintGoesToASuccessorAsWell) {
   EXPECT_EQ(to, (std::vector<MemberNumber>{1, 2, 3, 4}));
 }
 
+// The others may have been compared with that replica already.
+TEST_F(HintReplayTest, AHintForASlotThatIsBeingDroppedGoesToAllOwners) {
+  for (PartitionRow& row : ring_.map.placements[0].table)
+    row.slots[1].stage = SlotStage::drop_syncing;
+  ++ring_.map.epoch;
+  look();
+  answer_list({hint("k", {2})});
+  std::vector<MemberNumber> to;
+  while (const auto merge = take<msg::Merge>()) to.push_back(merge->first);
+  EXPECT_EQ(to, (std::vector<MemberNumber>{1, 2, 3}));
+}
+
 // Struck for the owner alone, it would be missing where the slot is read next.
 TEST_F(HintReplayTest, AHintForASlotThatMovesIsStruckOnceBothHaveIt) {
   for (PartitionRow& row : ring_.map.placements[0].table)

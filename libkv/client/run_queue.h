@@ -1,0 +1,127 @@
+// Reorders a stream of requests into *runs*, and can put their replies back into the stream's
+// order.
+//
+// A run has requests for one partition. It reaches its coordinator in one frame, and each replica
+// in one frame with one sync. In the stream's own order, each of these would carry a few requests.
+//
+//   stream    a1 b1 a2 c1 b2 a3 …       The letter is the partition.
+//   runs      [a1 a2 a3] [b1 b2] [c1]   The oldest goes first, so they spread over all members.
+//
+// While further requests are at hand, runs grow until the queue is full. When the input pauses,
+// nothing waits for a longer run.
+//
+// - A write is held back until the previous write of its key has its reply.
+// - The size of a get's reply is not known beforehand. If ordered replies overflow the memory, only
+// the
+//   oldest requests are sent for a while. A reply that is too far ahead is dropped, and its get is
+//   sent again later.
+//
+// Pure; deterministic. Not thread-safe.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <variant>
+#include <vector>
+
+#include "libkv/protocol/messages/client_messages.h"
+
+namespace kv {
+
+class RunQueue {
+ public:
+  struct Settings {
+    /// If false, each reply can be taken at once, and a slow request holds up no others.
+    bool is_ordered = true;
+    size_t bytes = 32U << 20;  ///< Of all requests and replies that the queue holds.
+    size_t run_requests = 256;
+    size_t run_bytes = 256U << 10;
+    /// No run begins while so many writes await their replies. A get counts twice, as its reply may
+    /// be large.
+    size_t in_flight = 2048;
+    size_t first_gets = 32;  ///< No more are sent before one has shown the size of a value.
+  };
+  struct Next {
+    uint64_t number = 0;
+    ClientMessage request;
+    bool continues_run = false;
+  };
+  struct Done {
+    uint64_t number = 0;
+    ClientReply reply;
+    bool was_sent = true;  ///< If not, the reply is that of refuse_rest().
+  };
+  /// The memory of a request beside its key and value, with what its owner keeps about it.
+  static constexpr size_t kRequestBytes = 768;
+
+  explicit RunQueue(const Settings& settings) : settings_(settings) {}
+  void set_bytes_max(size_t bytes) { settings_.bytes = bytes; }
+  /// While this is true, a run begins only if the queue is full.
+  void expect_more(bool does) { expects_more_ = does; }
+
+  /// Returns true if reading further ahead would gain nothing, or take too much memory.
+  bool is_full() const;
+  /// Returns the request's number. They count from 1.
+  uint64_t add(ClientMessage request, uint32_t partition, size_t extra_bytes = 0);
+  /// Returns the request to send next, if one may be sent. Call on_reply() for it later.
+  std::optional<Next> next();
+  void on_reply(uint64_t number, ClientReply reply);
+  /// Removes the next request whose reply has come.
+  std::optional<Done> take();
+  /// Gives this answer to all requests that were not sent, and to all that are added from now on.
+  void refuse_rest(Answer answer, std::string detail);
+
+  /// Returns the number of requests that were added, and whose replies were not taken.
+  size_t size() const { return size_; }
+  /// Returns true if a write of this key may be among them.
+  bool has_write_of(BytesView key) const;
+  /// Returns the memory of those requests and of their replies so far.
+  size_t bytes() const { return bytes_; }
+
+ private:
+  enum class State : uint8_t { blocked, unsent, sent, answered, refused };
+  struct Entry {
+    std::variant<ClientMessage, ClientReply> message;
+    size_t bytes = 0;
+    uint32_t partition = 0;
+    State state = State::unsent;
+    std::optional<uint64_t> written_key = {};  ///< Its hash.
+    uint64_t next_write = 0;                   ///< The one that is blocked by this one, or 0.
+  };
+  struct Run {
+    uint32_t partition = 0;
+    std::vector<uint64_t> numbers = {};
+    size_t bytes = 0;
+    size_t sent = 0;
+  };
+
+  Entry& at(uint64_t number) { return *entries_[number - first_]; }
+  bool is_in(State state, uint64_t number) const;
+  uint64_t end() const { return first_ + entries_.size(); }
+  bool is_complete(const Run& run) const;
+  void plan();
+  void join_run(uint64_t number);
+  void close(const Run& run);
+  void forget_runs();
+  bool keeps_reply(uint64_t number, size_t bytes);
+  void refuse(uint64_t number);
+  void finish(uint64_t number, ClientReply reply, State state);
+
+  Settings settings_;
+  std::deque<std::unique_ptr<Entry>> entries_;  ///< Null where a reply was taken out of order.
+  std::deque<uint64_t> finished_;               ///< Only without order.
+  uint64_t first_ = 1;                          ///< The number of the oldest entry.
+  uint64_t planned_ = 1;  ///< The unsent entries below this number are in runs.
+  std::deque<Run> runs_;
+  std::unordered_map<uint32_t, Run*> growing_;          ///< By partition.
+  std::unordered_map<uint64_t, uint64_t> last_writes_;  ///< By the hash of their key.
+  size_t size_ = 0, bytes_ = 0, in_runs_ = 0, in_flight_ = 0;
+  bool has_seen_value_ = false, expects_more_ = false;
+  size_t reply_bytes_ = 0;  ///< The expected size of a reply's values.
+  std::optional<std::pair<Answer, std::string>> refusal_;
+};
+
+}  // namespace kv
