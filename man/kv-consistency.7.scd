@@ -323,9 +323,9 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 ## Lost replicas
 
 - In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
-  had are gone. A backup cannot tell that a fallback has lost hints with its disk. Nor can it tell that it lacks a _local-quorum_
-  put whose replicas are all down, if a move between data centres or a raise of N was cancelled or met a full disk during that put,
-  and repair has not run since.
+  had are gone. A backup cannot tell that a fallback has lost hints with its disk.
+- A _local-quorum_ put is only as durable as the majority that acknowledged it. If a data centre's majority then grew, because a
+  move was cancelled or ended beside a full disk, kv judges losses by the larger one before repair has spread that put.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
   losses. The same is true once a majority of a cp key's replicas is declared dead. Accepting covers only the loss that was shown.
 

@@ -452,7 +452,7 @@ poll, and have not been reset since the partition was read.
 27 Routes       id u64, answer, detail text, epoch u64, cluster hash, member u16, dc text,
                 is_degraded bool, clock u64, now duration, has_ring bool, ring
                 {, requests u64, is_saturated bool, suspect u16, padding bytes,
-                passed_over list of u16}
+                skipped list of u16}
 
 ring       [partition_bits u8, members list of member, placements list of placement,
             keyspaces list of keyspace]

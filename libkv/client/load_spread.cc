@@ -75,13 +75,13 @@ LoadSpread::Order LoadSpread::order_for(const Route& route, Instant now) const {
                                                                                     : Order::slots;
 }
 
-bool LoadSpread::is_passed_over(size_t member) const {
-  return contains(shared_->passed_over, members_[member].number);
+bool LoadSpread::is_skipped(size_t member) const {
+  return contains(shared_->skipped, members_[member].number);
 }
 
 bool LoadSpread::is_slow(size_t member, Instant now) const {
   const MemberNumber number = members_[member].number;
-  return is_passed_over(member) || shared_->slow_writes.is_slow(number, now) ||
+  return is_skipped(member) || shared_->slow_writes.is_slow(number, now) ||
          shared_->slow_reads.is_slow(number, now);
 }
 
@@ -89,7 +89,7 @@ bool LoadSpread::is_slow(size_t member, Instant now) const {
 bool LoadSpread::avoids(size_t member, const Route& route, Order order, Instant now) const {
   if (route.kind == Route::Kind::any)
     return shared_->slow_reads.is_at_limit(members_[member].number, now);
-  if (route.kind == Route::Kind::ap_put && is_passed_over(member)) return true;
+  if (route.kind == Route::Kind::ap_put && is_skipped(member)) return true;
   // Otherwise the first replica of an ap key mints its puts, whoever coordinates them.
   const bool has_choice = order == Order::ranks ||
                           (route.kind == Route::Kind::cp_put && now >= shared_->contended_until);
@@ -197,7 +197,7 @@ void LoadSpread::note_probe_delay(size_t member, Duration delay, Instant now) {
 void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration delay, Instant now) {
   constexpr Duration kSaturationKept = 2s;
   MemberRanking::Member& ranked = *members_[member].ranked;
-  shared_->passed_over = report.passed_over;
+  shared_->skipped = report.skipped;
   if (report.requests != 0) MemberRanking::on_report(ranked, report.requests, now);
   if (report.is_saturated) ranked.saturated_until = now + kSaturationKept;
   note_probe_delay(member, delay, now);

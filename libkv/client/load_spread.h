@@ -53,7 +53,7 @@ class LoadSpread {
 
     MemberRanking ranking;
     SlowMembers slow_reads, slow_writes;
-    msg::Members passed_over;  ///< By the latest report of a coordinator.
+    msg::Members skipped;  ///< By the latest report of a coordinator.
     size_t in_flight = 0;
     unsigned contention = 0;  ///< Rises when a cp write is handed on, and falls with other writes.
     /// The hash of each such key, and when it was first handed on. A key may displace another.
@@ -113,7 +113,7 @@ class LoadSpread {
   const Target* last_writer(const Route& route, Instant now) const;
   bool is_bottleneck(size_t member, Instant now) const;
   void note_probe_delay(size_t member, Duration delay, Instant now);
-  bool is_passed_over(size_t member) const;
+  bool is_skipped(size_t member) const;
   bool is_slow(size_t member, Instant now) const;
   bool avoids(size_t member, const Route& route, Order order, Instant now) const;
   const Target* best_replica(const Route& route, Order order, Instant now) const;

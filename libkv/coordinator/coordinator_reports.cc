@@ -37,7 +37,7 @@ void CoordinatorService::send_routes(PeerId client, const msg::GetRoutes& reques
   routes.dc = self.labels.dc;
   routes.is_degraded = watch_.gossip_is_lost(now) || lacks_nearby_nodes(map, self, routing_, now);
   routes.suspect = sole_suspect(watch_.view(), self, routing_);
-  routes.passed_over = routing_.verdict().passed_over();
+  routes.skipped = routing_.verdict().skipped();
   routes.padding = request.padding.substr(0, Probation::padding().size());
   routes.requests = counters_.requests + 1;
   routes.is_saturated = is_saturated(now);
@@ -129,9 +129,9 @@ Report CoordinatorService::status(const Report& arguments, const ClientAccess* a
                        .set("member", member)
                        .set("mean_us", static_cast<uint64_t>(microseconds_of(latency))));
   report.set("avoided", std::move(avoided));
-  Report passed_over = Report::array();
-  for (const MemberNumber member : routing_.verdict().passed_over()) passed_over.append(member);
-  report.set("passed_over", std::move(passed_over));
+  Report skipped = Report::array();
+  for (const MemberNumber member : routing_.verdict().skipped()) skipped.append(member);
+  report.set("skipped", std::move(skipped));
   Report silent = Report::array();
   for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
   Report stalling = Report::array();

@@ -3,8 +3,9 @@
 // That applies when a slot is dropped (lower_copies.h), and when it moves to another data centre.
 //
 // The row is compared again once a centre counts another number of replicas, after such a move or
-// in a raise. A backup can then rely on every write having reached the centre's new majority. That
-// matters only for quorums by data centre, and a member with a full disk is excused.
+// in a raise. Every write has then reached the centre's new majority, by which a later loss of
+// data is judged (lost_slots.h). That matters only for quorums by data centre, and a member with a
+// full disk is excused.
 //
 // Pure.
 #pragma once

@@ -132,13 +132,13 @@ named_as_slow() {
 }
 
 # bats test_tags=drill
-@test "drill: puts pass over a member at a tenth of its speed, and return when it recovers" {
+@test "drill: puts skip a member at a tenth of its speed, and return when it recovers" {
   start_cluster 3 --encrypted --partitions 16
-  passed_over_are() { [[ $(kv-metrics | awk '/^kv_coordinator_passed_over[{]/ { print $2 }' | xargs) == "$1" ]]; }
+  skipped_are() { [[ $(kv-metrics | awk '/^kv_coordinator_skipped_member[{]/ { print $2 }' | xargs) == "$1" ]]; }
   # Only one coordinator has traffic, so the second report must come from probes.
   in_background kv-bench --endpoint "$(endpoint_of 1 coordinator)" --workload put --records 200 --clients 4 --seconds 100 \
     --timeout 60s >/dev/null
   keep_pausing "$(pid_of 2 node)"
-  await 25 passed_over_are '2 2 2'
-  await 90 passed_over_are ''
+  await 25 skipped_are '2 2 2'
+  await 90 skipped_are ''
 }

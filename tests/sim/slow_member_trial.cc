@@ -9,7 +9,7 @@ namespace kv {
 
 namespace {
 
-/// What the writers have seen since it was last reset.
+/// The writers record their results here. Each period of the trial resets it.
 struct Observations {
   /// The shared keys are new in each period, so that siblings of earlier ones do not count.
   unsigned period = 0;
@@ -97,7 +97,7 @@ class SlowMemberTrial {
     const size_t others = cluster_.members().size() - 1;
     set_slow(true);
     await_verdicts(others, 15s);
-    observe("while it is passed over", others);
+    observe("while it is skipped", others);
     const bool is_lww = cluster_.map().keyspace("default")->last_write_wins;
     expect((seen_.slow_puts * 50 > seen_.puts) == is_lww,
            std::to_string(seen_.slow_puts) + " of " + std::to_string(seen_.puts) + " puts wait");
@@ -157,9 +157,9 @@ class SlowMemberTrial {
     for (const auto& each : cluster_.members()) {
       if (each.get() == &member_) continue;
       const Report status = cluster_.ask(*each, DaemonKind::coordinator, "coordinator");
-      for (const Report& member : elements_at(status, {"passed_over"})) {
+      for (const Report& member : elements_at(status, {"skipped"})) {
         ++count;
-        expect(member.as_unsigned() == member_.number(), "a healthy member is passed over");
+        expect(member.as_unsigned() == member_.number(), "a healthy member is skipped");
       }
     }
     return count;
@@ -168,7 +168,7 @@ class SlowMemberTrial {
     const Instant end = cluster_.scheduler().now() + limit;
     while (verdicts() != count && cluster_.scheduler().now() < end) cluster_.run_for(250ms);
     expect(verdicts() == count,
-           "the coordinators that pass it over are not " + std::to_string(count) + " in time");
+           "the coordinators that skip it are not " + std::to_string(count) + " in time");
   }
 
   void observe(const std::string& when, size_t expected_verdicts) {

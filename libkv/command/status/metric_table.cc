@@ -147,8 +147,8 @@ constexpr Metric kCoordinatorMetrics[] = {
      "The number of each member whose kv-node is said to run, and does not answer this "
      "coordinator.",
      "index"},
-    {"kv_coordinator_passed_over", kGauge, "none",
-     "The number of each member that this coordinator's ap puts pass over, because it is slow.",
+    {"kv_coordinator_skipped_member", kGauge, "none",
+     "The number of each member that this coordinator's ap puts skip, because it is slow.",
      "index"},
     {"kv_coordinator_frames", kCounter, "frames", "Frames received."},
     {"kv_coordinator_frames_refused", kCounter, "frames",

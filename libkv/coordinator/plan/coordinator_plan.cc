@@ -70,8 +70,8 @@ Plan plan_for(const MapPointer& map, const Keyspace& keyspace, const PreferenceL
     plan.candidates.push_back(routing.candidate(member, now));
   }
   // A minting replica that lacks the previous put, and whose clock is behind, would lose this one.
-  if (keyspace.last_write_wins && !KV_PLANTED(pass_over_in_lww))
-    for (Candidate& candidate : plan.candidates) candidate.is_passed_over = false;
+  if (keyspace.last_write_wins && !KV_PLANTED(skip_in_lww))
+    for (Candidate& candidate : plan.candidates) candidate.is_skipped = false;
   return plan;
 }
 

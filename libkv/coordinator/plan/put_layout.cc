@@ -47,7 +47,7 @@ MintSites mint_sites(const Plan& plan, bool hints_count) {
     }
   };
   const auto is_prompt = [](const Candidate& c) {
-    return c.live && !c.backed_off && !c.is_passed_over;
+    return c.live && !c.backed_off && !c.is_skipped;
   };
   if (plan.minter != 0)
     add_slots([&](const Candidate& c) { return c.live && c.member == plan.minter; });

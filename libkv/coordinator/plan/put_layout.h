@@ -33,7 +33,7 @@ struct MintSite {
 
 /// In the order in which they are tried: live slots in the coordinator's data centre, live slots,
 /// slots in a back-off, with hints the live fallbacks (those of the data centre first), then the
-/// slots that stop. A slot that is passed over as slow is the last of its data centre. Never a
+/// slots that stop. A slot that is skipped as slow is the last of its data centre. Never a
 /// member that is not up: a put sounds those out before. Nor one whose clock is not known: nobody
 /// could say until when the mint may be made.
 using MintSites = InlineVector<MintSite, 4>;

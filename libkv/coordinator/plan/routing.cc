@@ -300,7 +300,7 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
                    !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
   candidate.has_bad_link = opinion.has_bad_link;
   candidate.slow = slow_.is_at_limit(member, now);
-  candidate.is_passed_over = contains(verdict_.passed_over(), member);
+  candidate.is_skipped = contains(verdict_.skipped(), member);
   candidate.near = opinion.dc == own_dc_;
   candidate.full = opinion.full;
   candidate.cold = opinion.cold_for > 0;

@@ -81,17 +81,17 @@ inline Duration patience_with_not_up(Duration patience, Duration time_left) {
 /// A kv-node as an operation sees it when it is planned.
 struct Candidate {
   MemberNumber member = 0;
-  bool up = false;              ///< By the view, or heard of late: else it is the last to be tried.
-  bool live = false;            ///< Up, and not stopping. Otherwise it is given up.
-  bool backed_off = false;      ///< It was late repeatedly, so others are asked first.
-  bool has_bad_link = false;    ///< It is backed off, and not waited for unless it is needed.
-  bool slow = false;            ///< It has reached its rate limit for reads (slow_members.h).
-  bool is_passed_over = false;  ///< Other replicas mint in its place (slow_verdict.h).
-  bool near = false;            ///< In the coordinator's data centre.
-  bool full = false;            ///< By the view, its disk has room for deletes only.
-  bool read_only = false;       ///< It is full, and live for gets, but not for this put.
-  bool cold = false;            ///< It has come back, and answered little since: its memory fills.
-  bool dc_down = false;         ///< It is not up, nor by the view any kv-node of its data centre.
+  bool up = false;            ///< By the view, or heard of late: else it is the last to be tried.
+  bool live = false;          ///< Up, and not stopping. Otherwise it is given up.
+  bool backed_off = false;    ///< It was late repeatedly, so others are asked first.
+  bool has_bad_link = false;  ///< It is backed off, and not waited for unless it is needed.
+  bool slow = false;          ///< It has reached its rate limit for reads (slow_members.h).
+  bool is_skipped = false;    ///< Other replicas mint in its place (slow_verdict.h).
+  bool near = false;          ///< In the coordinator's data centre.
+  bool full = false;          ///< By the view, its disk has room for deletes only.
+  bool read_only = false;     ///< It is full, and live for gets, but not for this put.
+  bool cold = false;          ///< It has come back, and answered little since: its memory fills.
+  bool dc_down = false;       ///< It is not up, nor by the view any kv-node of its data centre.
   uint32_t dc = 0;    ///< Equal exactly for members with equal labels; a member without a host
   uint32_t host = 0;  ///< label counts as a host of its own.
   Duration quick{};   ///< Median latency.

@@ -96,8 +96,8 @@ bool SlowVerdict::on_view(const View& view, Instant now) {
   peers_ = is_possible ? running_neighbours_of(view, own_member_) : Members();
   reported_.clear();
   witnessed_.clear();
-  for (const MemberNumber member : passed_over_) histories_[member].passed_over_at = now;
-  Members passed_over;
+  for (const MemberNumber member : skipped_) histories_[member].skipped_at = now;
+  Members skipped;
   for (const auto& [member, its_reporters] : reporters) {
     Members witnesses = running_neighbours_of(view, member);
     witnesses.resize(std::min(witnesses.size(), kWitnesses));
@@ -105,17 +105,17 @@ bool SlowVerdict::on_view(const View& view, Instant now) {
     if (contains(witnesses, own_member_)) witnessed_.push_back(member);
     const bool is_reporter = contains(its_reporters, own_member_);
     if (!are_independent(*view.map, member, its_reporters) ||
-        (!is_reporter && KV_PLANTED(pass_over_by_own_opinion)))
+        (!is_reporter && KV_PLANTED(skip_by_own_opinion)))
       continue;
-    passed_over.push_back(member);
-    if (!contains(passed_over_, member)) begin_verdict(member, is_reporter, now);
+    skipped.push_back(member);
+    if (!contains(skipped_, member)) begin_verdict(member, is_reporter, now);
   }
-  return std::exchange(passed_over_, passed_over) != passed_over;
+  return std::exchange(skipped_, skipped) != skipped;
 }
 
 void SlowVerdict::begin_verdict(MemberNumber member, bool is_reporter, Instant now) {
   History& history = histories_[member];
-  if (now - history.passed_over_at > kRelapsesKept) history.verdicts = 0;
+  if (now - history.skipped_at > kRelapsesKept) history.verdicts = 0;
   const Duration time = kVerdictMin * (1 << std::min(history.verdicts++, kRelapsesMax));
   if (is_reporter) history.reported_until = std::max(history.reported_until, now + time);
 }

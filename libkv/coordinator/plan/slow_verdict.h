@@ -1,4 +1,4 @@
-// Decides which members ap puts pass over when they choose their minting replica.
+// Decides which members ap puts skip when they choose their minting replica.
 //
 // Concurrent plain puts replace each other only if they are minted at the same replica, so no
 // coordinator may act on its own opinion. It *reports* the kv-nodes of its data centre that have
@@ -9,7 +9,7 @@
 //   report rests on probes, which are the same for all.
 // - A client may send all its puts to one coordinator. So once a member is reported, a few other
 //   coordinators probe it, too.
-// - A member that is passed over has less to do, and may seem to have recovered. So its reporters
+// - A member that is skipped has less to do, and may seem to have recovered. So its reporters
 //   keep their reports for ten seconds of a verdict, and twice as long after each relapse.
 //
 // Pure; deterministic. Not thread-safe.
@@ -39,13 +39,13 @@ class SlowVerdict {
   Members reports(Instant now) const;
   /// Returns the members that it should probe: those in doubt, and some to compare them with.
   const Members& to_probe() const { return to_probe_; }
-  const Members& passed_over() const { return passed_over_; }
+  const Members& skipped() const { return skipped_; }
 
  private:
   struct History {
     Instant reported_until{};
     unsigned verdicts = 0;
-    Instant passed_over_at{};  ///< The last moment at which it was.
+    Instant skipped_at{};  ///< The last moment at which it was.
   };
 
   void begin_verdict(MemberNumber member, bool is_reporter, Instant now);
@@ -57,7 +57,7 @@ class SlowVerdict {
   Members peers_;      ///< The other running kv-nodes of this data centre.
   Members reported_;   ///< By anybody.
   Members witnessed_;  ///< Those of them that this coordinator must probe.
-  Members to_probe_, passed_over_;
+  Members to_probe_, skipped_;
 };
 
 }  // namespace kv

@@ -23,7 +23,7 @@ bool is_final(Answer answer) {
 void put_nearest_first(const Plan& plan, MintSites* sites) {
   const auto is_last_choice = [&plan](const MintSite& site) {
     const Candidate& candidate = plan.candidate(site.member);
-    return site.hint || !candidate.live || candidate.backed_off || candidate.is_passed_over;
+    return site.hint || !candidate.live || candidate.backed_off || candidate.is_skipped;
   };
   std::stable_sort(sites->begin(), std::find_if(sites->begin(), sites->end(), is_last_choice),
                    [&plan](const MintSite& a, const MintSite& b) {

@@ -161,12 +161,17 @@ std::optional<QuorumRule> acknowledging_rule(const ScanPlan& plan, std::span<con
 /// Returns true if these slots, and so many holders of hints, can acknowledge a put of any client.
 bool can_acknowledge(const ScanPlan& plan, const PartitionRow& row, QuorumRule::Slots slots,
                      size_t holders) {
+  // A put may date from when its data centre had one replica more or fewer. If the number is even
+  // now, only half of the replicas are then sure to have it.
+  const auto is_half_unread = [slots](const QuorumRule::Part& centre) {
+    return 2 * centre.count(slots) >= centre.count(centre.slots);
+  };
   const auto is_met = [&](const std::optional<QuorumRule>& rule) {
     if (!rule) return true;
-    if (plan.keyspace->w_quorum != Quorum::local) return rule->is_met(slots, holders);
-    return std::ranges::any_of(rule->parts(), [slots](const QuorumRule::Part& centre) {
-      return centre.count(slots) >= centre.needed;
-    });
+    if (!plan.keyspace->w_quorum) return rule->is_met(slots, holders);
+    return plan.keyspace->w_quorum == Quorum::local
+               ? std::ranges::any_of(rule->parts(), is_half_unread)
+               : std::ranges::all_of(rule->parts(), is_half_unread);
   };
   if (std::ranges::all_of(row.slots, &Slot::is_stable))
     return is_met(acknowledging_rule(plan, row.slots, Access::write));

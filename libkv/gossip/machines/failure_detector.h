@@ -49,7 +49,7 @@ class FailureDetector {
   void on_heartbeats(const msg::Heartbeats& heartbeats, Instant now, GossipActions& actions);
   /// The daemons of this member that run, as bits by DaemonKind. A change is told at once.
   void on_daemons_up(uint8_t daemons_up, Instant now, GossipActions& actions);
-  /// The members that this one's coordinator reports as slow. A change is told at once.
+  /// Sets the members that the local coordinator reports as slow, and sends any change at once.
   void on_slow_peers(msg::Members members, GossipActions& actions);
   /// Sets the release that this member announces.
   void announce(Release release) {

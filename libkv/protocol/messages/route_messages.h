@@ -80,7 +80,7 @@ struct Routes {
   bool is_saturated = false;  ///< It is short of processor time.
   MemberNumber suspect = 0;   ///< The only nearby member whose link seems to be bad, or 0.
   std::string padding = {};
-  Members passed_over = {};  ///< They are slow, so other replicas mint their keys' ap puts.
+  Members skipped = {};  ///< They are slow, so other replicas mint their keys' ap puts.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r)
   static constexpr size_t kLaterFields = 5;
 };

@@ -26,7 +26,7 @@ class SlowVerdictTest : public ::testing::Test {
     for (auto& [member, seen] : view_.liveness) seen.slow_peers.clear();
     for (const MemberNumber reporter : reporters) view_.liveness.at(reporter).slow_peers = {2};
     verdict_.on_view(view_, now_);
-    return verdict_.passed_over();
+    return verdict_.skipped();
   }
   /// Returns the reports once members 2 and up have answered requests and probes in these times.
   Members reports_for(const std::vector<Duration>& requests, std::vector<Duration> probes = {}) {

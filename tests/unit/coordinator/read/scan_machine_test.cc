@@ -219,6 +219,21 @@ TEST(ScanMachine, WhileASlotIsDroppedACompleteScanRulesOutTheOldAndTheNextWriteQ
   EXPECT_EQ(answer(4, SlotStage::drop_unread, 2, 3), Answer::unavailable);
 }
 
+// A put may have been acknowledged while the data centre had one replica more or fewer.
+TEST(ScanMachine, WithQuorumsByDataCentreACompleteScanReadsMoreThanHalfOfTheReplicas) {
+  for (const Quorum quorum : {Quorum::local, Quorum::each}) {
+    for (uint8_t n = 2; n <= 5; ++n) {
+      for (MemberNumber down = 1; down < n; ++down) {
+        ScanWorld world(n, 1, true, n);
+        world.ring.map.keyspaces[0].w_quorum = quorum;
+        for (MemberNumber member = 1; member <= down; ++member) world.take_down(member);
+        EXPECT_EQ(world.page(covering()).answer, 2 * down < n ? Answer::ok : Answer::unavailable)
+            << down << " of " << +n;
+      }
+    }
+  }
+}
+
 TEST(ScanMachine, ACompleteScanAlsoAsksADroppedReplicaThatNoReadCounts) {
   ScanWorld world(3, 1, true, 3);
   world.ring.map.keyspaces[0].w = 1;
