@@ -2,12 +2,12 @@
 # container engine; it sets ROOT to a Debian system in which it has run scripts/image-install.
 ARG ROOT=installed
 
-FROM debian:12-slim AS built
+FROM gcc:16-trixie AS built
 COPY . /source
 WORKDIR /source
 RUN scripts/bootstrap --no-tests --dpkg && scripts/build programs manual && scripts/package /package
 
-FROM debian:12-slim AS installed
+FROM debian:13-slim AS installed
 RUN --mount=from=built,source=/package,target=/package --mount=source=scripts/image-install,target=/image-install \
     /image-install /package/kv_*.deb
 

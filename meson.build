@@ -3,7 +3,6 @@ project('kv', 'cpp',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'cpp_std=c++20',
     'warning_level=3',
     'buildtype=debugoptimized',
     'b_ndebug=false',
@@ -19,6 +18,16 @@ project('kv', 'cpp',
 
 fs = import('fs')
 compiler = meson.get_compiler('cpp')
+if compiler.get_id() == 'gcc' and compiler.version().version_compare('<16')
+  error('kv needs GCC 16 or newer, and this is GCC ' + compiler.version() + ': name a newer one in CXX')
+endif
+# The option cpp_std of meson 1.0 does not know this standard.
+standard = '-std=c++23'
+add_project_arguments(standard, language: 'cpp')
+# With these, the programs also run on hosts whose C++ runtime is older than the compiler's.
+if get_option('b_sanitize') == 'none'
+  add_project_link_arguments('-static-libstdc++', '-static-libgcc', language: 'cpp')
+endif
 add_project_arguments(
   compiler.get_supported_arguments([
     '-Wconversion', '-Wshadow', '-fno-omit-frame-pointer',
@@ -29,15 +38,14 @@ add_project_arguments(
     '-mstringop-strategy=libcall',
     # A folder is one object file. With these, a static command gets only the functions that it uses.
     '-ffunction-sections', '-fdata-sections',
-    # A false alarm of g++ 12 in optimised std::string code, and one where a unity build includes a
-    # .cc whose class has members of types that are its own.
-    '-Wno-restrict', '-Wno-subobject-linkage',
+    # A unity build includes .cc files whose classes have members of file-local types.
+    '-Wno-subobject-linkage',
   ]),
   language: 'cpp')
 add_project_arguments('-DMSGPACK_NO_BOOST', '-DTOML_HEADER_ONLY=1',
   '-DKV_VERSION="@0@"'.format(meson.project_version()), language: 'cpp')
 if get_option('b_sanitize') != 'none'
-  # g++ 12 sees uninitialised variants where a sanitizer's checks stand between.
+  # g++ sees uninitialised variants where a sanitizer's checks stand between.
   add_project_arguments(compiler.get_supported_arguments('-Wno-maybe-uninitialized'),
     language: 'cpp')
 endif
@@ -65,8 +73,7 @@ microhttpd = dependency('libmicrohttpd')
 gnutls = dependency('gnutls')
 uring = dependency('liburing', version: '>=2.2', required: get_option('uring'))
 
-foreach header : ['msgpack.hpp', 'tl/expected.hpp', 'CLI/CLI.hpp', 'zmq.hpp',
-                   'toml++/toml.h']
+foreach header : ['msgpack.hpp', 'CLI/CLI.hpp', 'zmq.hpp', 'toml++/toml.h']
   if not compiler.has_header(header)
     error('the header ' + header + ' is missing; scripts/bootstrap installs what is needed')
   endif
@@ -75,7 +82,7 @@ endforeach
 root = include_directories('.')
 subdir('libkv')
 # For programs of others, which have kv as a subproject (examples/client).
-client_args = ['-DMSGPACK_NO_BOOST']
+client_args = [standard, '-DMSGPACK_NO_BOOST']
 kv_client_dep = declare_dependency(link_with: libkv_rooms['db'], include_directories: root,
   compile_args: client_args, dependencies: [threads, xxhash, sodium])
 if meson.is_subproject()
@@ -96,7 +103,7 @@ foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transp
   headers = run_command('find', 'libkv' / folder, '-maxdepth', '1', '-name', '*.h', check: true).stdout()
   install_headers(headers.split(), subdir: 'kv/libkv' / folder)
 endforeach
-import('pkgconfig').generate(name: 'kv', description: 'The C++20 client of the kv key-value store',
+import('pkgconfig').generate(name: 'kv', description: 'The C++ client of the kv key-value store',
   subdirs: 'kv', extra_cflags: client_args, libraries: ['-L${libdir}', '-lkv-client', '-pthread'],
   requires: ['libsodium', 'libxxhash'])
 prefix = get_option('prefix')

@@ -76,7 +76,7 @@ int main(int argc, char** argv) {
     const std::string name = setting.full_name();
     if (!names.empty() && std::find(names.begin(), names.end(), name) == names.end()) continue;
     const auto* value = settings->find(name);
-    output.write(json ? json_row(setting, value) : row(setting, value));
+    if (!output.write(json ? json_row(setting, value) : row(setting, value))) break;
   }
   if (auto finished = output.finish(); !finished) {
     messages.say(finished.error().what);

@@ -18,8 +18,8 @@ endif
 is_static = get_option('b_sanitize') == 'none' and has_static_libraries
 foreach group : [
     ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : [], [libkv_rooms['command']]],
-    ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries],
-     is_static ? ['-static-libstdc++', '-static-libgcc'] : [], [libkv_rooms['inspect'], libkv_rooms['recover']]]]
+    ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries], [],
+     [libkv_rooms['inspect'], libkv_rooms['recover']]]]
   # The files of a group include the same headers, so they are compiled as one unit, in which each main() is
   # renamed. A program's entry.cc calls its own, and the linker discards the code that only the others reach.
   is_one_unit = get_option('unity') == 'on'

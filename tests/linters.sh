@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# The versions of the linters, which are those of Debian 12. Another version formats and warns differently,
+# The versions of the linters, as Debian 12 packages them. Another version formats and warns differently,
 # so it would report faults in code that has none.
 
 declare -rA pinned_versions=(
-  [clang-format]=14 [clang-tidy]=14 [shellcheck]=0.9 [flake8]=5 [eslint]=6 [tsc]=4
+  [clang-format]=14 [clang-tidy-22]=22 [shellcheck]=0.9 [flake8]=5 [eslint]=6 [tsc]=4
 )
 
 # A node that is not Debian's does not look for Debian's modules by itself.

@@ -2,10 +2,9 @@
 // checked at once; bugs are assertions (assert.h). Nothing in libkv throws across a room's border.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <utility>
-
-#include <tl/expected.hpp>
 
 namespace kv {
 
@@ -56,18 +55,18 @@ struct Error {
 };
 
 template <typename T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
 /// `return fail(ErrorKind::io, path + ": " + reason);`
-inline tl::unexpected<Error> fail(ErrorKind kind, std::string what) {
-  return tl::unexpected<Error>(Error{kind, std::move(what)});
+inline std::unexpected<Error> fail(ErrorKind kind, std::string what) {
+  return std::unexpected<Error>(Error{kind, std::move(what)});
 }
-inline tl::unexpected<Error> fail(ErrorKind kind, std::string what, ErrorCode code) {
-  return tl::unexpected<Error>(Error{kind, std::move(what), code});
+inline std::unexpected<Error> fail(ErrorKind kind, std::string what, ErrorCode code) {
+  return std::unexpected<Error>(Error{kind, std::move(what), code});
 }
-inline tl::unexpected<Error> fail(Error error) {
-  return tl::unexpected<Error>(std::move(error));
+inline std::unexpected<Error> fail(Error error) {
+  return std::unexpected<Error>(std::move(error));
 }
 
 /// What an error says without the file's name before it: for who names the file already.

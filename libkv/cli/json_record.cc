@@ -266,7 +266,7 @@ Result<JsonRecord> parse_keyed_object(BytesView line, const std::string& key_nam
   JsonRecord record;
   record.key = unquoted(key);
   if (value_name) {
-    KV_ASSIGN(record.value, sole_member(members, *value_name).map(unquoted));
+    KV_ASSIGN(record.value, sole_member(members, *value_name).transform(unquoted));
   } else {
     record.value = line.substr(0, line.rfind('}') + 1).substr(line.find('{'));
   }
@@ -274,7 +274,7 @@ Result<JsonRecord> parse_keyed_object(BytesView line, const std::string& key_nam
 }
 
 Result<std::map<std::string, std::string>> json_members(BytesView object) {
-  return json_member_list(object).map(without_nulls);
+  return json_member_list(object).transform(without_nulls);
 }
 
 Result<JsonMemberList> json_member_list(BytesView object) {

@@ -280,8 +280,8 @@ std::optional<ExitCode> parse_command_line(const Program& program, int argc,
   }
   if (*outcome == ParseOutcome::run) return std::nullopt;
   Output output;
-  output.write(*outcome == ParseOutcome::help ? help() : version_text(program));
-  if (auto finished = output.finish(); !finished) {
+  const std::string text = *outcome == ParseOutcome::help ? help() : version_text(program);
+  if (auto finished = output.write(text).and_then([&] { return output.finish(); }); !finished) {
     messages.say(finished.error().what);
     return ExitCode::local;
   }

@@ -131,7 +131,7 @@ bool CoordinatorLink::try_next_key() {
   return reach().has_value();
 }
 
-tl::unexpected<Error> CoordinatorLink::failed(Error why) {
+std::unexpected<Error> CoordinatorLink::failed(Error why) {
   close();
   pause_ = doubled(pause_, kPauseMax, kPauseMin);
   pause_end_ = clock_.now() + pause_;

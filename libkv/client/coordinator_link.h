@@ -101,7 +101,7 @@ class CoordinatorLink {
   Status write();
   Status flush_socket();
   bool has_stopped_reading() const;
-  tl::unexpected<Error> failed(Error why);
+  std::unexpected<Error> failed(Error why);
   void close();
 
   Endpoint endpoint_;

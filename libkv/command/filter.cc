@@ -24,7 +24,7 @@ namespace {
 
 constexpr size_t kChunkBytes = 64 << 10;
 
-tl::unexpected<Error> cannot(const char* what, int error_number) {
+std::unexpected<Error> cannot(const char* what, int error_number) {
   return fail(ErrorKind::io, std::string(what) + ": " + std::strerror(error_number));
 }
 

@@ -29,9 +29,10 @@ void Credentials::reload(WallTime now, std::string* token) {
     log_.error("reload_failed", {{"keeps_previous", what}, {"why", outcome.error().what}});
   };
   if (token != nullptr && settings_.has("http.token_file"))
-    report("token", read_secret(settings_.text("http.token_file")).map([token](std::string read) {
-      *token = std::move(read);
-    }));
+    report("token",
+           read_secret(settings_.text("http.token_file")).transform([token](std::string read) {
+             *token = std::move(read);
+           }));
   if (certificate_) report("certificate", load_certificate(now));
 }
 

@@ -10,7 +10,7 @@
 namespace kv {
 
 Result<std::string> read_setting_file(const std::string& path, size_t bytes_max) {
-  return read_file(path, bytes_max).map_error([](Error error) {
+  return read_file(path, bytes_max).transform_error([](Error error) {
     error.kind = ErrorKind::invalid;
     return error;
   });

@@ -26,7 +26,7 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
          return Result<Report>(std::move(report));
        }},
       {"vouch", [](GossipService& service,
-                   Instant at) { return service.vouch(at).map([] { return Report(); }); }},
+                   Instant at) { return service.vouch(at).transform([] { return Report(); }); }},
   };
   if (const Report* wanted = ask.verb == "founder" ? ask.arguments.find("partitions") : nullptr)
     founders_partitions_ = wanted->as_unsigned().value_or(0);

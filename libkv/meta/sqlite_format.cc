@@ -28,7 +28,7 @@ std::string shown(BytesView key) {
   return out + (key.size() > kShownBytesMax ? "…`" : "`");
 }
 
-tl::unexpected<Error> corrupt(const SqliteConnection& connection, const std::string& what) {
+std::unexpected<Error> corrupt(const SqliteConnection& connection, const std::string& what) {
   return fail(ErrorKind::corrupt, connection.path() + ": " + what);
 }
 

@@ -13,7 +13,7 @@ namespace kv {
 
 namespace {
 
-tl::unexpected<Error> failed(const std::string& path, int code) {
+std::unexpected<Error> failed(const std::string& path, int code) {
   const ErrorKind kind = code == EACCES || code == EPERM ? ErrorKind::denied : ErrorKind::io;
   return fail(kind, path + ": " + std::strerror(code));
 }
@@ -56,7 +56,7 @@ Status clear_ipc_path(const std::string& path) {
   return {};
 }
 
-tl::unexpected<Error> cannot_bind(const std::string& endpoint, int code) {
+std::unexpected<Error> cannot_bind(const std::string& endpoint, int code) {
   ErrorKind kind = ErrorKind::io;
   if (code == EADDRINUSE) kind = ErrorKind::locked;
   if (code == EACCES || code == EPERM) kind = ErrorKind::denied;

@@ -36,6 +36,6 @@ class OwnerOnlyFiles {
 };
 
 /// The error of a bind() or listen() that failed with `code`, of the system's or of libzmq's.
-tl::unexpected<Error> cannot_bind(const std::string& endpoint, int code);
+std::unexpected<Error> cannot_bind(const std::string& endpoint, int code);
 
 }  // namespace kv

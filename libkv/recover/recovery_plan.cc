@@ -15,7 +15,7 @@ namespace {
 
 using Survivors = std::map<MemberNumber, const Survivor*>;
 
-tl::unexpected<Error> refuse_plan(std::string what) {
+std::unexpected<Error> refuse_plan(std::string what) {
   return fail(ErrorKind::invalid, std::move(what));
 }
 

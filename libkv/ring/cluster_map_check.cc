@@ -11,7 +11,7 @@ namespace kv {
 
 namespace {
 
-tl::unexpected<Error> breach(std::string what) {
+std::unexpected<Error> breach(std::string what) {
   return fail(ErrorKind::invalid, "cluster map: " + std::move(what));
 }
 

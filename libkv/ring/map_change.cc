@@ -20,7 +20,7 @@ namespace kv {
 
 namespace {
 
-tl::unexpected<Error> refusal(std::string what) {
+std::unexpected<Error> refusal(std::string what) {
   return fail(ErrorKind::invalid, std::move(what));
 }
 

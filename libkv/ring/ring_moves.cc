@@ -438,9 +438,14 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
     plan.slots_moved += table.slots_moved;
     // The balance of a table with dead members means nothing.
     const std::string lack = shortage_text(map, placement);
-    for (const std::string& text :
-         lack.empty() ? table.warnings : std::vector{lack + ": kv-member add"})
+    const auto warn = [&plan](const std::string& text) {
       if (!contains(plan.warnings, text)) plan.warnings.push_back(text);
+    };
+    if (lack.empty()) {
+      std::ranges::for_each(table.warnings, warn);
+    } else {
+      warn(lack + ": kv-member add");
+    }
     Placement planned = placement;
     for (PartitionId id = 0; id < table.table.size(); ++id) {
       for (const Slot& slot : table.table[id].slots)

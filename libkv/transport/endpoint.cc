@@ -17,7 +17,7 @@ constexpr size_t kHostBytesMax = 255;
 
 using Parsed = Result<ParsedEndpoint>;
 
-tl::unexpected<Error> refuse(const Endpoint& text, const std::string& why) {
+std::unexpected<Error> refuse(const Endpoint& text, const std::string& why) {
   return fail(ErrorKind::invalid, (text.empty() ? "''" : text) + ": " + why);
 }
 

@@ -36,7 +36,7 @@ std::string box(BytesView plain, BytesView nonce, BytesView to, BytesView from) 
   return sealed;
 }
 
-tl::unexpected<Error> bad_curve(const char* what) {
+std::unexpected<Error> bad_curve(const char* what) {
   return fail(ErrorKind::corrupt, std::string("ZMTP: CURVE: ") + what);
 }
 

@@ -32,7 +32,7 @@ void append_big_endian(std::string& out, uint64_t value, size_t width) {
   for (size_t i = width; i-- > 0;) out += static_cast<char>((value >> (8 * i)) & 0xff);
 }
 
-tl::unexpected<Error> corrupt(const std::string& what) {
+std::unexpected<Error> corrupt(const std::string& what) {
   return fail(ErrorKind::corrupt, "ZMTP: " + what);
 }
 

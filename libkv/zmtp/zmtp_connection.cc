@@ -112,7 +112,7 @@ std::unique_ptr<ZmtpConnection> ZmtpConnection::accept(Endpoint endpoint, Stream
       new ZmtpConnection(Side::router, std::move(endpoint), std::move(socket), clock, options));
 }
 
-tl::unexpected<Error> ZmtpConnection::broken(Error error) {
+std::unexpected<Error> ZmtpConnection::broken(Error error) {
   if (!broken_) broken_ = Error{error.kind, endpoint_ + ": " + error.what, error.code};
   return fail(*broken_);
 }

@@ -138,7 +138,7 @@ class ZmtpConnection {
   Result<std::optional<ZmtpFrameHeader>> whole_frame(size_t message_bytes_max);
   bool ends_message(const ZmtpFrameHeader& header, BytesView body);
   Status obey(BytesView command);
-  tl::unexpected<Error> broken(Error error);
+  std::unexpected<Error> broken(Error error);
 
   const Side side_;
   const Endpoint endpoint_;

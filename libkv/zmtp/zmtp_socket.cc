@@ -55,7 +55,7 @@ timeval time_left(Clock& clock, Instant deadline) {
   return {left / 1'000'000, left % 1'000'000};
 }
 
-tl::unexpected<Error> cannot_connect(const Endpoint& endpoint, int code) {
+std::unexpected<Error> cannot_connect(const Endpoint& endpoint, int code) {
   const ErrorKind kind =
       code == EACCES || code == EPERM ? ErrorKind::denied : ErrorKind::unavailable;
   const std::string start = endpoint + ": cannot connect: ";

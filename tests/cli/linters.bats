@@ -16,7 +16,7 @@ setup() {
 for file; do :; done
 ! grep fault "$file"
 END
-  cp mocks/clang-format mocks/clang-tidy
+  sed s/14.0.6/22.1.8/ mocks/clang-format >mocks/clang-tidy-22
   cat >mocks/meson <<'END'
 #!/bin/sh
 mkdir -p build-tidy
@@ -55,7 +55,7 @@ make_history() {
   VERSION=140.1 assert_exit 77 tests/lint_test clang-format
   CI=true VERSION=19.1.7 assert_exit 1 tests/lint_test clang-format
   VERSION=19.1.7 assert_exit 0 tests/tidy_test
-  grep -q '# SKIP clang-tidy has version 19.1.7' out
+  grep -q '# SKIP clang-tidy-22 has version 19.1.7' out
 }
 
 @test "clang-tidy gets every file with new code since the marked commit, and a user of each changed header" {

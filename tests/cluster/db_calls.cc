@@ -66,7 +66,7 @@ Status add(const Db& db, const Arguments& arguments) {
     KV_TRY(run_hook(arguments));
     return sum(value, std::stol(arguments.words.at(2)));
   };
-  return db.update(arguments.words.at(1), change, arguments.ttl()).map(print_line);
+  return db.update(arguments.words.at(1), change, arguments.ttl()).transform(print_line);
 }
 
 Status join(const Db& db, const Arguments& arguments) {
@@ -77,7 +77,7 @@ Status join(const Db& db, const Arguments& arguments) {
     for (const std::string& value : values) joined += value;
     return joined + "+";
   };
-  return db.merge(arguments.words.at(1), combine, arguments.ttl()).map(print_line);
+  return db.merge(arguments.words.at(1), combine, arguments.ttl()).transform(print_line);
 }
 
 /// Moves 1 from the first key to the second. Further keys are only read.
@@ -125,7 +125,7 @@ Status call_many(const Db& db, const Arguments& arguments) {
   } else {
     for (const Status& status :
          name == "put_many" ? db.put_many(pairs, arguments.ttl()) : db.remove_many(keys))
-      outcomes.push_back(status.map([] { return std::string("ok"); }));
+      outcomes.push_back(status.transform([] { return std::string("ok"); }));
   }
   std::string lines;
   for (size_t i = 0; i < outcomes.size(); ++i) {
@@ -145,11 +145,13 @@ Status call(const Db& db, const Arguments& arguments) {
   if (name == "transfer") return transfer(db, arguments);
   if (name == "scan") return scan(db, arguments);
   const std::string& key = arguments.words.at(1);
-  if (name == "get") return db.get(key).map([](const std::string& value) { std::cout << value; });
+  if (name == "get")
+    return db.get(key).transform([](const std::string& value) { std::cout << value; });
   if (name == "get_all")
-    return db.get_all(key).map([](const auto& all) { std::ranges::for_each(all, print_line); });
+    return db.get_all(key).transform(
+        [](const auto& all) { std::ranges::for_each(all, print_line); });
   if (name == "get_expiry")
-    return db.get_expiry(key).map([](const Db::Expiry& expiry) {
+    return db.get_expiry(key).transform([](const Db::Expiry& expiry) {
       print_line(expiry ? Db::Value(std::to_string(std::chrono::system_clock::to_time_t(*expiry)))
                         : Db::Value());
     });

@@ -16,6 +16,7 @@ setup_file() {
     (cd "$project" && printf '#include "%s"\n' libkv/protocol/messages/*.h)
     cat "$project/tests/cluster/released_client.cc"
   } >"$BATS_FILE_TMPDIR/released.cc"
+  # The command line is that of the released manual, whose standard the flags override.
   # shellcheck disable=SC2086 # The flags are several words.
   g++ -std=c++20 "$BATS_FILE_TMPDIR/released.cc" $flags -o "$BATS_FILE_TMPDIR/released"
   # The one-line examples in the comments of db.h must compile, too.
@@ -27,10 +28,10 @@ setup_file() {
     echo '}'
   } >"$BATS_FILE_TMPDIR/example.cc"
   # shellcheck disable=SC2086
-  g++ -std=c++20 -Wall -Wextra -Werror "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
+  g++ -Wall -Wextra -Werror "$BATS_FILE_TMPDIR/example.cc" $flags -o "$BATS_FILE_TMPDIR/example"
   # shellcheck disable=SC2086
   sed -n '/^```cpp/,/^```$/ { /^```/d; p }' "$project/docs/client.md" |
-    g++ -std=c++20 -x c++ - -x none $flags -o "$BATS_FILE_TMPDIR/visits"
+    g++ -x c++ - -x none $flags -o "$BATS_FILE_TMPDIR/visits"
 }
 
 @test "the installed programs are stripped, and come with the manual, the docs and /etc/kv" {

@@ -43,7 +43,7 @@ class CommandProcess final : public LoopHandler {
   std::vector<Frame> received_;
 };
 
-tl::unexpected<Error> unanswered(const SimNetwork& network, const Endpoint& endpoint) {
+std::unexpected<Error> unanswered(const SimNetwork& network, const Endpoint& endpoint) {
   if (network.is_listening(endpoint)) return fail(ErrorKind::unavailable, endpoint + ": timed out");
   return fail(ErrorKind::unavailable, endpoint + ": Connection refused",
               ErrorCode::connection_refused);

@@ -15,11 +15,11 @@ std::string plain(const std::string& path) {
   return out;
 }
 
-tl::unexpected<Error> missing(const std::string& path) {
+std::unexpected<Error> missing(const std::string& path) {
   return fail(ErrorKind::not_found, path + ": No such file or directory");
 }
 
-tl::unexpected<Error> dead(const std::string& path) {
+std::unexpected<Error> dead(const std::string& path) {
   return fail(ErrorKind::io, path + ": this process has been killed");
 }
 

@@ -124,7 +124,7 @@ class SimSockets::Socket final : public ClientSocket, public LoopHandler {
     return !is_open() && now() >= step_at_ && !is_cut() && coordinator() != nullptr &&
            !coordinator()->is_stalled(now());
   }
-  tl::unexpected<Error> closed() const {
+  std::unexpected<Error> closed() const {
     return fail(ErrorKind::unavailable, endpoint_ + ": closed or refused");
   }
 

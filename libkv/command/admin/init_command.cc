@@ -83,7 +83,7 @@ Status check_founder(const Endpoint& other, const Report& report, const std::str
                                       ": give all the same --partitions");
 }
 
-tl::unexpected<Error> differs(const ClusterMap& map, const std::string& how) {
+std::unexpected<Error> differs(const ClusterMap& map, const std::string& how) {
   return fail(ErrorKind::invalid, "cluster " + map.cluster.to_hex() + " exists, but " + how);
 }
 

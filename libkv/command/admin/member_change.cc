@@ -28,7 +28,7 @@ constexpr std::array kActions = {
     std::pair("pause", Action::pause),     std::pair("resume", Action::resume),
 };
 
-tl::unexpected<Error> refusal(std::string what) {
+std::unexpected<Error> refusal(std::string what) {
   return fail(ErrorKind::invalid, std::move(what));
 }
 

@@ -136,8 +136,10 @@ class Scaling {
  private:
   Status look() {
     machines_.poll_hooks();
-    KV_ASSIGN(HeldMap held,
-              held_map(session_).or_else([this](const Error&) { meter_.note_gap(); }));
+    KV_ASSIGN(HeldMap held, held_map(session_).transform_error([this](Error error) {
+      meter_.note_gap();
+      return error;
+    }));
     if (held.map.epoch < changed_) return {};  // That coordinator has not heard of the last change.
     const bool is_first = !meter_.has_reading();
     const Instant now = session_.clock().now();

@@ -199,9 +199,10 @@ Status ScaleMachines::load() {
 Status ScaleMachines::save() {
   if (directory_.empty()) return {};
   const std::string stem = directory_ + "/" + cluster_;
-  KV_TRY(write_ledger(stem + ".orders", orders_.text(), &saved_orders_).map_error(local_failure));
+  KV_TRY(write_ledger(stem + ".orders", orders_.text(), &saved_orders_)
+             .transform_error(local_failure));
   return write_ledger(stem + ".removals", retirements_.text(), &saved_retirements_)
-      .map_error(local_failure);
+      .transform_error(local_failure);
 }
 
 }  // namespace kv

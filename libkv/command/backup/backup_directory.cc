@@ -82,7 +82,7 @@ const ListedBackup* newest_with(const BackupList& all, const std::string& keyspa
   return found != all.end() ? &*found : nullptr;
 }
 
-tl::unexpected<Error> newest_lacks(const BackupList& all, const std::string& keyspace) {
+std::unexpected<Error> newest_lacks(const BackupList& all, const std::string& keyspace) {
   const ListedBackup* earlier = newest_with(all, keyspace);
   return fail(ErrorKind::invalid,
               all.front().path + " has no keyspace " + printable(keyspace) +

@@ -66,7 +66,7 @@ Result<std::unique_ptr<BackupStore>> BackupStore::open(const std::string& direct
   if (::access((directory + "/MANIFEST").c_str(), F_OK) == 0)
     return fail(ErrorKind::invalid, directory + " is a backup itself: name the directory above it");
   std::unique_ptr<BackupStore> store(new BackupStore(directory));
-  KV_TRY(store->files_.make_directories(directory).map_error(store_error));
+  KV_TRY(store->files_.make_directories(directory).transform_error(store_error));
   struct stat status {};
   if (::geteuid() == 0 && ::stat(directory.c_str(), &status) == 0 && status.st_uid != 0)
     store->owner_ = {status.st_uid, status.st_gid};
@@ -79,7 +79,7 @@ Result<std::unique_ptr<BackupStore>> BackupStore::open(const std::string& direct
       status.st_uid != ::geteuid())
     return fail(ErrorKind::io,
                 lock.error().what + ": it belongs to another user; use chown -R on " + directory);
-  KV_ASSIGN(store->lock_, std::move(lock).map_error(store_error));
+  KV_ASSIGN(store->lock_, std::move(lock).transform_error(store_error));
   store->give_to_owner(lock_file);
   return store;
 }
@@ -156,7 +156,7 @@ Status BackupStore::check_name(const std::string& keyspace, const Backup& backup
 Result<Backup> BackupStore::begin(ClusterMap map, WallTime now,
                                   const std::vector<ListedBackup>& others) {
   KV_TRY(remove_partial());
-  KV_TRY(files_.make_directories(partial()).map_error(store_error));
+  KV_TRY(files_.make_directories(partial()).transform_error(store_error));
   give_to_owner(partial());
   Backup backup;
   backup.path = partial();

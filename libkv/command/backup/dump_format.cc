@@ -134,7 +134,7 @@ Status DumpWriter::write_all(KeySource& source) {
   return finish();
 }
 
-tl::unexpected<Error> DumpReader::damaged(const std::string& what) const {
+std::unexpected<Error> DumpReader::damaged(const std::string& what) const {
   return fail(ErrorKind::corrupt, "offset " + std::to_string(block_begin_) + ": " + what);
 }
 

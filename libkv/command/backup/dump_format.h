@@ -123,7 +123,7 @@ class DumpReader final : public KeySource {
   Status read_end(ByteReader& body);
   Result<DumpedKey> read_key();
   Result<std::string> take(size_t count);
-  tl::unexpected<Error> damaged(const std::string& what) const;
+  std::unexpected<Error> damaged(const std::string& what) const;
 
   ByteSource& source_;
   const DumpKind kind_;

@@ -33,7 +33,7 @@ Hash128 identity_of(BytesView line) {
   return record ? identity_of(record->key, record->value) : hash128(line);
 }
 
-tl::unexpected<Error> file_failure(const std::string& path, const char* action) {
+std::unexpected<Error> file_failure(const std::string& path, const char* action) {
   return fail(local_failure(posix_error(path, action, errno)));
 }
 

@@ -36,7 +36,7 @@ std::optional<std::string> decimal_sum(BytesView a, BytesView b) {
     number->digits.append(scale - number->scale, '0');
     number->digits.insert(0, width - number->digits.size(), '0');
   }
-  if (larger->digits < smaller->digits) std::swap(larger, smaller);
+  if (larger->digits < smaller->digits) std::swap(*larger, *smaller);
   const int sign = larger->is_negative == smaller->is_negative ? 1 : -1;
   std::string sum = larger->digits;
   int carry = 0;

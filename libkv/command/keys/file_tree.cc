@@ -16,12 +16,12 @@ namespace kv {
 
 namespace {
 
-tl::unexpected<Error> failed() {
+std::unexpected<Error> failed() {
   const bool is_full = errno == ENOSPC || errno == EDQUOT;
   return fail(is_full ? ErrorKind::no_space : ErrorKind::io, std::strerror(errno));
 }
 
-tl::unexpected<Error> refused(const char* why) {
+std::unexpected<Error> refused(const char* why) {
   return fail(ErrorKind::invalid, std::string("not written: ") + why);
 }
 

@@ -33,7 +33,7 @@ class ObjectMembers {
     return members;
   }
 
-  static tl::unexpected<Error> refusal(const std::string& name, const std::string& why) {
+  static std::unexpected<Error> refusal(const std::string& name, const std::string& why) {
     return fail(ErrorKind::invalid, '"' + printable(name) + "\" " + why);
   }
 

@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kCommandDelayMax = 1s;
 constexpr Duration kRetryPauseMin = 1s, kRetryPauseMax = 30s;
 
-tl::unexpected<Error> cannot_keep_lines() {
+std::unexpected<Error> cannot_keep_lines() {
   return fail(local_failure(posix_error("a file in /tmp for --stdin", "write", errno)));
 }
 

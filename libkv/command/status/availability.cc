@@ -172,12 +172,13 @@ class OutageJudge {
 
   static bool serves_ap_reads(const RowState& row, const Report& keyspace, const QuorumRule& rule) {
     if (flag_at(keyspace, {"strict"})) return rule.is_met(row.read_whole & row.read_judged);
-    if (keyspace.find("r_quorum") != nullptr) return rule.is_met(row.read_whole);
+    // Other reads count a copy that may have lost keys until the loss is confirmed.
+    const Slots counted = row.read_whole | (row.read & ~row.read_judged);
+    if (keyspace.find("r_quorum") != nullptr) return rule.is_met(counted);
     // Fallbacks and replicas that refill count, but one replica must be whole. If all of them
     // refill, the read takes what they have.
     const bool all_are_up = (row.read & rule.slots()) == rule.slots();
-    return ((row.read_whole & rule.slots()) != 0 || all_are_up) &&
-           rule.is_met(row.read, row.fallbacks);
+    return ((counted & rule.slots()) != 0 || all_are_up) && rule.is_met(row.read, row.fallbacks);
   }
 
   static bool serves_ap_writes(const RowState& row, const Report& keyspace,

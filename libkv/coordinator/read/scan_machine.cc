@@ -57,9 +57,11 @@ void ScanMachine::begin_plan(const Step& step) {
 /// Replaces all streams by new ones, which begin at the frontier.
 void ScanMachine::open_streams(const Step& step) {
   streams_.clear();
-  hints_.reset();
-  if (!checks_coverage() || plan_.keyspace->kind == KeyspaceKind::cp)
+  if (!checks_coverage() || plan_.keyspace->kind == KeyspaceKind::cp) {
     hints_.emplace(request_.reverse);
+  } else {
+    hints_.reset();
+  }
   ask_members(step);
 }
 

@@ -200,7 +200,7 @@ void HttpDaemon::begin_stop() {
 }
 
 void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
-  tl::expected<Route, HttpResponse> route = route_of(exchange->request);
+  std::expected<Route, HttpResponse> route = route_of(exchange->request);
   if (!route) return exchange->respond(std::move(route.error()));
   if (settings_.why_only_status && route->is_about_keys())
     return exchange->respond(text_response(403, *settings_.why_only_status));

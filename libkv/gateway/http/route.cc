@@ -215,12 +215,12 @@ std::optional<Kind> kind_of_page(std::string_view path) {
   return console_file(path) != nullptr ? std::optional(Kind::file) : std::nullopt;
 }
 
-tl::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std::string& allowed,
-                                         const char* hint = "") {
+std::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std::string& allowed,
+                                          const char* hint = "") {
   HttpResponse response =
       text_response(405, printable(request.method) + " is not allowed here; use " + allowed + hint);
   response.headers.emplace_back("Allow", allowed);
-  return tl::unexpected(std::move(response));
+  return std::unexpected(std::move(response));
 }
 
 }  // namespace
@@ -238,13 +238,13 @@ std::string_view path_of(std::string_view target) {
   return target.substr(0, target.find('?'));
 }
 
-tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
+std::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
   constexpr std::string_view kData = "/v1/";
   const std::string_view target = request.target, path = path_of(target);
   const bool is_data = path.starts_with(kData);
   const std::optional<Kind> page = is_data ? std::nullopt : kind_of_page(path);
   if (!is_data && !page)
-    return tl::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
+    return std::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
   if (!request.reads() && !is_data) return not_allowed(request, "GET, HEAD");
   if (!request.reads() && request.method != "PUT" && request.method != "DELETE" &&
       request.method != "POST")
@@ -263,7 +263,7 @@ tl::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
     route->kind = page.value_or(Kind::file);
     route->file = path;
   }
-  if (!route) return tl::unexpected(text_response(400, route.error().what));
+  if (!route) return std::unexpected(text_response(400, route.error().what));
   if (route->kind == Kind::add && route->addend.empty())
     return not_allowed(request, "GET, HEAD, PUT, DELETE", ", or POST with ?add=N");
   if (!request.reads() && !route->key && request.method != "POST")

@@ -50,7 +50,7 @@ struct Route {
 };
 
 /// The error is the response for the client: 400, 404 or 405.
-tl::expected<Route, HttpResponse> route_of(const HttpRequest& request);
+std::expected<Route, HttpResponse> route_of(const HttpRequest& request);
 
 /// Returns the ?cursor of the page that begins at `next` (msg::ScanDone).
 std::string cursor_text(BytesView next, bool reverse);

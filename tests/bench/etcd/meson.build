@@ -11,4 +11,5 @@ etcd_interface_lib = static_library('etcd-interface', etcd_interface, cpp_args: 
 executable('etcd_bench', 'etcd_bench.cc', etcd_interface[1], etcd_interface[3],
   link_with: etcd_interface_lib,
   dependencies: [libkv_dep, dependency('grpc++').as_system(), dependency('protobuf').as_system()],
-  override_options: ['unity=off'])
+  # Abseil includes <ciso646>, which warns.
+  cpp_args: '-Wno-cpp', override_options: ['unity=off'])

@@ -12,12 +12,12 @@ constexpr size_t kInlineBytesMax = 64 << 10;
 constexpr size_t kNumberLineBytesMax = 32;
 constexpr BytesView kSpaces = " \t\r\v\f";
 
-tl::unexpected<Error> protocol_error(const std::string& what) {
+std::unexpected<Error> protocol_error(const std::string& what) {
   return fail(ErrorKind::invalid, "ERR Protocol error: " + what);
 }
 
 /// Redis refuses only much larger requests, and then with the code ERR.
-tl::unexpected<Error> oversized_error(const std::string& what, bool is_allowed_by_redis) {
+std::unexpected<Error> oversized_error(const std::string& what, bool is_allowed_by_redis) {
   if (!is_allowed_by_redis) return protocol_error(what);
   return fail(ErrorKind::invalid, limit_error("Protocol error: " + what).text);
 }
