@@ -224,6 +224,7 @@ Report NodeService::status() const {
   report.set("verdict_is_overdue", replica_->doubt_is_overdue());
   watch_.identity().report(environment_.clock.now(), &report);
   report.set("mints", counters.mints).set("merges", counters.merges);
+  report.set("prepares", counters.prepares).set("accepts", counters.accepts);
   report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
   report.set("refused", counters.refused).set("writes_shed", counters.writes_shed);
   report.set("puts_near_sibling_limit", counters.puts_near_sibling_limit);

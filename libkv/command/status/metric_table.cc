@@ -180,6 +180,12 @@ constexpr Metric kNodeMetrics[] = {
      "kv_node_values_stripped"},
     {"kv_node_mints", kCounter, "writes", "Puts and deletes for which it made the new version."},
     {"kv_node_merges", kCounter, "writes", "Records that it merged into its replicas."},
+    {"kv_node_prepares_total", kCounter, "writes",
+     "Rounds of cp keys that it has prepared. A coordinator that has made a key's last write saves "
+     "this step.",
+     "", "kv_node_prepares"},
+    {"kv_node_accepts_total", kCounter, "writes", "Records of cp keys that it has accepted.", "",
+     "kv_node_accepts"},
     {"kv_node_reads", kCounter, "reads", "Keys that it was asked to read."},
     {"kv_node_reads_on_disk", kCounter, "reads", "Reads of keys that had to wait for the disk."},
     {"kv_node_refused", kCounter, "requests",

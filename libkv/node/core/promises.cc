@@ -39,21 +39,19 @@ Promises::Name Promises::name_of(const PartitionKey& partition, KeyspaceId keysp
 }
 
 Ballot Promises::of(const Name& name) const {
-  for (const Named* named : {&recent_, &before_})
-    if (const auto found = named->find(name); found != named->end()) return found->second;
+  const auto found = recent_.find(name);
+  return found != recent_.end() ? found->second : earlier_promise(name);
+}
+
+Ballot Promises::earlier_promise(const Name& name) const {
+  if (const auto found = before_.find(name); found != before_.end()) return found->second;
   const auto found = together_.find(name.partition);
   return found == together_.end() ? Ballot() : found->second[name.key.low % kPlaces];
 }
 
-Ballot Promises::of(const PartitionKey& partition, KeyspaceId keyspace, BytesView key) const {
-  return of(name_of(partition, keyspace, key));
-}
-
-void Promises::bind(const PartitionKey& partition, KeyspaceId keyspace, BytesView key,
-                    const Ballot& ballot) {
-  const Name name = name_of(partition, keyspace, key);
-  const Ballot promised = std::max(of(name), ballot);
-  recent_[name] = promised;
+void Promises::bind(const Name& name, const Ballot& ballot) {
+  const auto [entry, is_new] = recent_.try_emplace(name);
+  entry->second = std::max(is_new ? earlier_promise(name) : entry->second, ballot);
   if (recent_.size() <= thresholds.recent_promises) return;
   for (const auto& [old, highest] : before_) {
     std::vector<Ballot>& places = together_[old.partition];
@@ -65,15 +63,13 @@ void Promises::bind(const PartitionKey& partition, KeyspaceId keyspace, BytesVie
 }
 
 void Promises::when_covered(uint64_t time, Then then) {
-  if (time + kNear >= ceiling_) raise(time);
-  if (time < ceiling_) return then({});
+  if (covers(time)) return then({});
   waiting_.emplace_back(time, std::move(then));
 }
 
 bool Promises::covers(uint64_t time) {
-  if (time < ceiling_) return true;
-  raise(time);
-  return false;
+  if (time + kNear >= ceiling_) raise(time);
+  return time < ceiling_;
 }
 
 void Promises::raise(uint64_t time) {

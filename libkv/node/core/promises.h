@@ -34,32 +34,33 @@ class Promises {
   /// Reads the ceiling. Errors: corrupt, io.
   static Result<std::unique_ptr<Promises>> open(MetaStore& meta, Commit commit);
 
-  Ballot of(const PartitionKey& partition, KeyspaceId keyspace, BytesView key) const;
-  void bind(const PartitionKey& partition, KeyspaceId keyspace, BytesView key,
-            const Ballot& ballot);
+  struct Name {
+    PartitionKey partition;
+    Hash128 key;
+    friend bool operator==(const Name&, const Name&) = default;
+  };
+  static Name name_of(const PartitionKey& partition, KeyspaceId keyspace, BytesView key);
+
+  Ballot of(const Name& name) const;
+  /// Never lowers the promise.
+  void bind(const Name& name, const Ballot& ballot);
   /// Ballots of an earlier time are refused: they may be below what was promised before the start.
   uint64_t floor() const { return floor_; }
 
   /// Calls `then` once the ceiling is above this time: at once, if it is. Errors: of the metadata.
   void when_covered(uint64_t time, Then then);
   size_t waiting() const { return waiting_.size(); }
-  /// False: it is not yet, and will be.
+  /// Returns true if the ceiling is above this time. Raises the ceiling if it is not far above.
   bool covers(uint64_t time);
 
  private:
   Promises(uint64_t ceiling, Commit commit);
-  struct Name {
-    PartitionKey partition;
-    Hash128 key;
-    friend bool operator==(const Name&, const Name&) = default;
-  };
   struct NameHash {
     size_t operator()(const Name& name) const { return name.key.low; }
   };
   using Named = std::unordered_map<Name, Ballot, NameHash>;
 
-  static Name name_of(const PartitionKey& partition, KeyspaceId keyspace, BytesView key);
-  Ballot of(const Name& name) const;
+  Ballot earlier_promise(const Name& name) const;
   void raise(uint64_t time);
 
   const Commit commit_;

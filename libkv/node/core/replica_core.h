@@ -61,6 +61,7 @@ struct ReplicaCounters {
   uint64_t reads = 0, reads_on_disk = 0, scan_pages = 0;
   uint64_t refused = 0;  ///< What coordinators and exchanges of copies asked, and did not get.
   uint64_t refused_stale_round = 0;
+  uint64_t prepares = 0, accepts = 0;
   uint64_t writes_shed = 0, puts_near_sibling_limit = 0;
   uint64_t hints_refused = 0, hints_struck = 0, hints_grown = 0, hints_promoted = 0;
   uint64_t purged = 0, clocks_trimmed = 0, values_stripped = 0;

@@ -196,7 +196,7 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   // A promise outlives its record: else an accept that is long on its way would bring one back.
   const Ballot& ballot = stored->record.ballot;
   if (!ballot.is_none() && !KV_PLANTED(purge_promises)) {
-    core_.promises->bind(partition, key.keyspace, key.key.view(), ballot);
+    core_.promises->bind(Promises::name_of(partition, key.keyspace, key.key.view()), ballot);
     if (!core_.promises->covers(ballot.time)) {
       *uncovered = ballot.time;
       return Answer::busy;

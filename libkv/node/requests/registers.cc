@@ -32,7 +32,8 @@ Answer Registers::admit(const msg::RegisterStep& request, Instant deadline,
 
 /// The next bid must go above it.
 uint64_t Registers::time_of(const PartitionKey& partition, const msg::RegisterStep& request) const {
-  const Ballot promised = core_.promises->of(partition, request.keyspace, request.key.view());
+  const Ballot promised =
+      core_.promises->of(Promises::name_of(partition, request.keyspace, request.key.view()));
   return std::max(promised.time, core_.promises->floor());
 }
 
@@ -53,16 +54,35 @@ void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadli
   Answer answer = admit(request, deadline, &partition);
   if (answer == Answer::ok && core_.promises->waiting() >= limits::requests_in_flight_max)
     answer = Answer::busy;
-  const auto kept = answer == Answer::ok ? waiting_.keep(request) : nullptr;
-  if (answer == Answer::ok && kept == nullptr) answer = Answer::busy;
   if (answer != Answer::ok) return refuse(asker, partition, request, answer);
-  const auto asked = std::make_shared<const Asked>(
-      Asked{asker, kept, deadline, partition,
-            record_key(Space::own, partition, request.keyspace, request.key.view())});
+  const Asked asked{asker, &request, deadline, partition,
+                    record_key(Space::own, partition, request.keyspace, request.key.view())};
+  const bool may_run =
+      (request.verb == msg::RegisterVerb::read || core_.promises->covers(request.ballot.time)) &&
+      (request.verb != msg::RegisterVerb::accept || core_.store.write_gate.is_open()) &&
+      core_.turns.is_free(asked.engine_key);
+  if (may_run) {
+    if (const auto cached = core_.store.engine.get_if_cached(asked.engine_key))
+      return run(asked, *cached);
+  }
+  const AskedPointer kept = keep(asked);
+  kept ? wait(kept) : refuse(asked, Answer::busy);
+}
+
+/// Returns null if the steps that wait have used up their memory.
+Registers::AskedPointer Registers::keep(const Asked& asked) const {
+  const auto copy = std::make_shared<Asked>(asked);
+  if (!copy->kept) copy->kept = waiting_.keep(*asked.request);
+  copy->request = copy->kept.get();
+  return copy->kept ? copy : nullptr;
+}
+
+void Registers::wait(const AskedPointer& asked) {
+  const msg::RegisterStep& request = *asked->request;
   if (request.verb == msg::RegisterVerb::read) return take_turn(asked);
   core_.promises->when_covered(request.ballot.time, [this, asked](const Status& covered) {
     if (!covered) return refuse(*asked, Answer::io);
-    if (asked->request().verb != msg::RegisterVerb::accept || core_.store.write_gate.is_open())
+    if (asked->request->verb != msg::RegisterVerb::accept || core_.store.write_gate.is_open())
       return take_turn(asked);
     const bool waits =
         core_.store.write_gate.wait(asked->deadline, [this, asked] { take_turn(asked); });
@@ -71,8 +91,12 @@ void Registers::on(Asker asker, const msg::RegisterStep& request, Instant deadli
 }
 
 void Registers::take_turn(const AskedPointer& asked) {
-  const bool taken = core_.turns.run(
-      asked->engine_key, [this, asked](const Result<Lookup>& found) { run(asked, found); });
+  const bool taken = core_.turns.run(asked->engine_key, [this, asked](const Result<Lookup>& found) {
+    // The map, or what this node is there, may have changed while the step has waited.
+    PartitionKey partition;
+    const Answer answer = admit(*asked->request, asked->deadline, &partition);
+    answer == Answer::ok ? run(*asked, found) : refuse(*asked, answer);
+  });
   if (!taken) refuse(*asked, Answer::busy);
 }
 
@@ -91,48 +115,50 @@ void Registers::go_on() {
   std::erase_if(awaiting_asker_, [](const auto& each) { return each.second.empty(); });
 }
 
-void Registers::run(const AskedPointer& asked, const Result<Lookup>& found) {
-  // The map, or what this node is there, may have changed while the key was parked.
-  PartitionKey partition;
-  const msg::RegisterStep& request = asked->request();
-  const Answer answer = admit(request, asked->deadline, &partition);
-  if (answer != Answer::ok) return refuse(*asked, answer);
+void Registers::run(const Asked& asked, const Result<Lookup>& found) {
+  const msg::RegisterStep& request = *asked.request;
+  const PartitionKey& partition = asked.partition;
   if (!found) {
     core_.note_unread(partition, found.error());
-    return refuse(*asked, answer_of(found.error()));
+    return refuse(asked, answer_of(found.error()));
   }
   Record held;
   if (found->value) {
     auto stored = decode_stored_record(*found->value);
-    if (!stored) return refuse(*asked, answer_of(stored.error()));
+    if (!stored) return refuse(asked, answer_of(stored.error()));
     held = std::move(stored->record);
   }
   // Large answers would fill the memory if the asker reads them more slowly than it asks.
   if (request.verb != msg::RegisterVerb::accept &&
-      held.value_bytes() > thresholds.small_answer_bytes && !core_.has_taken(asked->asker)) {
-    std::deque<AskedPointer>& queue = awaiting_asker_[asked->asker.number];
-    return queue.size() < limits::parked_steps_max ? queue.push_back(asked)
-                                                   : refuse(*asked, Answer::busy);
-  }
-  if (request.verb == msg::RegisterVerb::read) return tell(asked, std::move(held));
+      held.value_bytes() > thresholds.small_answer_bytes && !core_.has_taken(asked.asker))
+    return await_asker(asked);
+  if (request.verb == msg::RegisterVerb::read)
+    return tell(asked, std::move(held), time_of(partition, request));
   Promises& promises = *core_.promises;
-  const Ballot highest =
-      std::max(promises.of(partition, request.keyspace, request.key.view()), held.ballot);
+  const Promises::Name name = Promises::name_of(partition, request.keyspace, request.key.view());
+  const Ballot highest = std::max(promises.of(name), held.ballot);
   const bool is_outbid = request.ballot < highest || request.ballot.time < promises.floor();
-  if (is_outbid && !KV_PLANTED(forget_promises)) return refuse(*asked, Answer::conflict);
-  if (!claim_space(*asked, held)) return refuse(*asked, Answer::no_space);
-  promises.bind(partition, request.keyspace, request.key.view(), request.ballot);
+  if (is_outbid && !KV_PLANTED(forget_promises)) return refuse(asked, Answer::conflict);
+  if (!claim_space(asked, held)) return refuse(asked, Answer::no_space);
+  promises.bind(name, request.ballot);
+  ++(request.verb == msg::RegisterVerb::accept ? core_.counters.accepts : core_.counters.prepares);
   if (request.verb == msg::RegisterVerb::accept) {
     StoredRecord before;
     before.record = std::move(held);
     return accept(asked, before, found->value ? found->value->size() : 0);
   }
-  tell(asked, std::move(held));
+  tell(asked, std::move(held), request.ballot.time);
+}
+
+void Registers::await_asker(const Asked& asked) {
+  std::deque<AskedPointer>& queue = awaiting_asker_[asked.asker.number];
+  const AskedPointer kept = queue.size() < limits::parked_steps_max ? keep(asked) : nullptr;
+  kept ? queue.push_back(kept) : refuse(asked, Answer::busy);
 }
 
 /// Returns false if the disk has no room for this prepare or accept.
 bool Registers::claim_space(const Asked& asked, const Record& held) {
-  const msg::RegisterStep& request = asked.request();
+  const msg::RegisterStep& request = *asked.request;
   const auto reserve = [&](uint64_t bytes, Instant until) {
     return core_.lock_space.reserve(asked.engine_key, bytes, until);
   };
@@ -154,40 +180,41 @@ bool Registers::claim_space(const Asked& asked, const Record& held) {
          !core_.store.engine.uses_reserved_segments() && reserve(bytes, core_.now());
 }
 
-void Registers::accept(const AskedPointer& asked, const StoredRecord& held, size_t held_bytes) {
-  const msg::RegisterStep& request = asked->request();
+void Registers::accept(const Asked& asked, const StoredRecord& held, size_t held_bytes) {
+  const msg::RegisterStep& request = *asked.request;
   const bool is_sound = request.record.kind == RecordKind::linearizable &&
                         request.record.siblings.size() <= 1 &&
                         request.record.ballot == request.ballot;
-  if (!is_sound) return refuse(*asked, Answer::invalid);
+  if (!is_sound) return refuse(asked, Answer::invalid);
   StoredRecord stored;
   stored.record = request.record;
-  const Status written = core_.replace_record(asked->engine_key, held, held_bytes, &stored);
-  if (!written) return refuse(*asked, answer_of(written.error()));
+  const Status written = core_.replace_record(asked.engine_key, held, held_bytes, &stored);
+  if (!written) return refuse(asked, answer_of(written.error()));
   core_.note_written(request.keyspace, request.key.view(), held.record, stored.record);
-  tell(asked, {});
+  tell(asked, {}, request.ballot.time);
 }
 
-void Registers::tell(const AskedPointer& asked, Record record) {
+/// `time` is that of the key's promise.
+void Registers::tell(const Asked& asked, Record record, uint64_t time) {
   msg::RegisterTold told;
-  told.id = asked->request().id;
+  told.id = asked.request->id;
   told.epoch = core_.epoch();
-  told.time = time_of(asked->partition, asked->request());
-  if (const Ballot& oldest = asked->request().oldest_in_doubt; !oldest.is_none())
+  told.time = time;
+  if (const Ballot& oldest = asked.request->oldest_in_doubt; !oldest.is_none())
     told.ancestors = ancestry_.ancestors(record.ballot, oldest);
   told.record = std::move(record);
-  if (asked->request().verb == msg::RegisterVerb::read) {
+  if (asked.request->verb == msg::RegisterVerb::read) {
     told.run = core_.run;
     told.writes = core_.store.recent_writes.count();
-    told.last_write = core_.store.recent_writes.last_of(asked->engine_key);
+    told.last_write = core_.store.recent_writes.last_of(asked.engine_key);
   }
-  told.is_at_limit = core_.partitions.is_at_limit(asked->request().keyspace);
-  told.round = core_.partitions.round_of(asked->partition);
-  if (core_.store.durable.is_durable(asked->engine_key) || KV_PLANTED(show_before_durable))
-    return core_.answers.answer(asked->asker, told);
+  told.is_at_limit = core_.partitions.is_at_limit(asked.request->keyspace);
+  told.round = core_.partitions.round_of(asked.partition);
+  if (core_.store.durable.is_durable(asked.engine_key) || KV_PLANTED(show_before_durable))
+    return core_.answers.answer(asked.asker, told);
   // Synced whatever the durability setting: it is what a majority counts on.
   core_.store.durable.when_all_durable(
-      [this, asker = asked->asker, told = std::move(told)](const Status& durable) mutable {
+      [this, asker = asked.asker, told = std::move(told)](const Status& durable) mutable {
         if (!durable) told.answer = Answer::io;
         core_.answers.answer(asker, told);
       });

@@ -29,28 +29,32 @@ class Registers {
   bool awaits_asker() const { return !awaiting_asker_.empty(); }
 
  private:
+  /// Most steps run at once, and use the request in its frame. One that waits needs keep().
   struct Asked {
     Asker asker;
-    std::shared_ptr<const msg::RegisterStep> kept;
+    const msg::RegisterStep* request = nullptr;
     Instant deadline;
     PartitionKey partition;
     std::string engine_key;
-    const msg::RegisterStep& request() const { return *kept; }
+    std::shared_ptr<const msg::RegisterStep> kept = nullptr;
   };
   using AskedPointer = std::shared_ptr<const Asked>;
 
+  AskedPointer keep(const Asked& asked) const;
   Answer admit(const msg::RegisterStep& request, Instant deadline, PartitionKey* partition) const;
   uint64_t time_of(const PartitionKey& partition, const msg::RegisterStep& request) const;
   void refuse(Asker asker, const PartitionKey& partition, const msg::RegisterStep& request,
               Answer why);
   void refuse(const Asked& asked, Answer why) {
-    refuse(asked.asker, asked.partition, asked.request(), why);
+    refuse(asked.asker, asked.partition, *asked.request, why);
   }
   void take_turn(const AskedPointer& asked);
-  void run(const AskedPointer& asked, const Result<Lookup>& found);
+  void wait(const AskedPointer& asked);
+  void run(const Asked& asked, const Result<Lookup>& found);
+  void await_asker(const Asked& asked);
   bool claim_space(const Asked& asked, const Record& held);
-  void accept(const AskedPointer& asked, const StoredRecord& held, size_t held_bytes);
-  void tell(const AskedPointer& asked, Record record);
+  void accept(const Asked& asked, const StoredRecord& held, size_t held_bytes);
+  void tell(const Asked& asked, Record record, uint64_t time);
 
   ReplicaCore& core_;
   std::map<uint64_t, std::deque<AskedPointer>> awaiting_asker_;
