@@ -99,7 +99,8 @@ subdir('bin')
 # The installed client. An installed archive also gets the objects of the libraries below it.
 client_library = static_library('kv-client', link_with: libkv_rooms['db'], link_whole: libkv_rooms['db'],
   install: true, build_by_default: ships)
-foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transport', 'wire', 'zmtp', 'client', 'db']
+foreach folder : ['base', 'model', 'ring', 'codec', 'protocol/messages', 'transport', 'peers', 'wire', 'zmtp',
+                  'client', 'db']
   headers = run_command('find', 'libkv' / folder, '-maxdepth', '1', '-name', '*.h', check: true).stdout()
   install_headers(headers.split(), subdir: 'kv/libkv' / folder)
 endforeach

@@ -11,131 +11,60 @@ This page covers kv over TCP. *kv-security*(7) describes keys, and *kv-protocol*
 # ROUTING
 
 A client starts with the coordinators that are *listed* in _client.endpoint_. Without routing, it uses the one that served it
-last, and after a failure the next one. With routing, it learns the ring from them, and sends each request to a member that holds
-the key. A heavy load then spreads over all members, and the client keeps working after the listed ones have been removed. Its next
-start still needs a listed endpoint that works.
+last, and after a failure the next. With routing, it learns the ring, and sends each request to a member that holds the key. It
+then outlives the listed members, although its next start needs one. Routing is on if the endpoints come from a settings file,
+and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* overrides that.
 
-Routing is on if the endpoints come from a settings file, and off if they come from *--endpoint* or *KV_ENDPOINT*.
-_client.routing_ or *KV_ROUTING* overrides that. The metrics _kv\_coordinator\_gets_ and _kv\_coordinator\_puts_ show where the
-requests arrive.
+*Load.* A light client keeps two connections, and prefers its own host. A heavy one spreads its requests over up to 128 members.
+Behind a tunnel or firewall it keeps to those that it can reach. Its requests for one key keep their order. To fill frames, a
+busy client may delay a request by 10 ms, and a busy coordinator a copy that no quorum needs.
 
-*Learning.* A gateway asks for the ring at its start, other clients after 32 requests or a second of activity, and all again when
-the cluster map changes. No request waits for that, and an outdated route only costs a further hop.
+*Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
+recovery. ap puts skip it once two coordinators agree, for ten seconds to five minutes. It still gets every write. Puts in an lww
+keyspace keep waiting for it, because a replica whose clock is behind could lose them.
 
-*Connections.* A client uses a coordinator from the cluster map only after it has answered as the expected member, so a client
-behind a tunnel or firewall keeps to those that it can reach. It connects to each member for whose keys it makes 32 requests a
-second, up to 128 members, and disconnects a minute after that load has ended. With less load it keeps two random ones. It leaves
-a member that is being removed.
+*Failures.* A client leaves a silent coordinator within a fraction of a second, and sends its pending gets and puts elsewhere after
+a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_. So does a strict or cp put if
+the silent member may have stored it.
 
-*Choice.* A client with a light load uses few coordinators, because batches are cheaper. It prefers a replica on its own host, and
-otherwise picks among the key's replicas by a random, weighted ranking, which busy clients adjust until the loads are even.
-
-Some requests go to the key's first replica instead: transactions, contended cp puts, puts in an lww keyspace or from a client
-with few in flight, requests with their own R or W, and those whose quorums need not overlap. In an ap keyspace, a replica on the
-client's host still comes first. While a put is in flight, later requests for its key follow it. For one to two seconds after an
-ap put, so do the key's puts and its gets with their own R, unless that coordinator is slow or fails.
-
-*Heavy load.* With 128 requests in flight (fewer for large values), or if its coordinator is overloaded or short of processor
-time, a client spreads its gets over all replicas, and sends writes to the first. To save such a coordinator's processor time, a
-busy gateway or C++ client waits up to 10 ms to fill each frame. If the coordinator merely answers probes late, the client spreads
-its load for two seconds, to compare it with the others. It repeats that after a minute, or when the delay has tripled.
-
-*Slow members.* If a member's mean latency stays above three times that of the others, clients send it fewer and fewer gets, down
-to one a second, and coordinators read other replicas. Its share returns within about 15 seconds of its recovery. If at least
-two members, and half of those in use, are slow together, the cluster counts as overloaded, and none is avoided for five seconds.
-
-An ap put waits for its key's first replica. If two coordinators of a data centre, in different racks if possible, find for some
-seconds that a member answers probes in 20 ms and ten times as long as the others, all coordinators and clients skip it for the next
-replica. That lasts at least ten seconds, and twice as long after each relapse, up to five minutes. The member still gets every
-write. Puts in an lww keyspace keep waiting for it, because a replica whose clock is behind could lose them.
-
-*Data centres.* A client uses only the data centre of the first listed coordinator that serves it, because _local-quorum_ means
-the coordinator's. If a request fails at up to three coordinators there, it tries the listed ones. If another data centre then
-serves it, that keyspace's requests stay there until they fail or the client restarts. So a _local-quorum_ get can miss an earlier
-put of its client only after a request for the same keyspace has failed in the put's data centre, or after no coordinator there
-has answered. If such requests should rather fail, list only one data centre.
-
-*Idle clients.* The end of an idle connection is not a failure, so a client that was idle during a rolling restart keeps its data
-centre. If all its connections there have ended, a request waits up to 1.6 seconds for new ones before it goes elsewhere.
-
-*Failures.* If a coordinator is silent for up to a fifth of a second plus four round trips, the client prefers the others until it
-answers again (but see *BAD LINKS*). Its pending gets and puts are sent elsewhere after a third of their timeout. A transaction that writes is never
-sent twice, so it ends as _unknown_. So does a strict or cp put if the other replicas cannot rule out that the silent member has
-stored it.
-
-# WITHIN A MEMBER
-
-Despite their TCP endpoints, a member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by
-the cluster's key. They use TCP if they do not share their network and pid namespaces. A daemon
-whose socket's name is taken logs _no\_unix\_socket_.
+*Data centres.* A client uses the data centre of the first listed coordinator that serves it, because _local-quorum_ means the
+coordinator's. If a request fails there, or no coordinator there answers, it tries the listed ones. If another data centre serves
+it, that keyspace's requests stay there until they fail or the client restarts. Only then can a _local-quorum_ get miss an earlier
+put of its client. If such requests should rather fail, list only one data centre. An idle client keeps its data centre through
+a rolling restart.
 
 # ADDRESSES AND NAMES
 
-An endpoint's host is an IPv4 address, an IPv6 address in brackets, or a name. Link-local IPv6 addresses are not supported.
+An endpoint's host is an IPv4 address, an IPv6 address in brackets (not link-local), or a name. Commands need *getent*(1) for names.
 
-*Listening.* A daemon resolves its name once, at its start, and listens at each of those addresses that this host has. It listens
-on all interfaces instead in two cases:
+A daemon resolves its own name once, and listens at those addresses. It listens on all interfaces if the name resolves to
+127.0.1.1, as Debian arranges, or to no address of this host, as behind NAT. It must be able to connect to its own endpoint. The
+event _name\_is\_loopback_ is harmless for 127.0.1.1; otherwise, correct the name. If the name is unknown, or a literal address is
+on no interface, the daemon exits 3, and systemd restarts it. It resolves its peers' names again every ten seconds.
 
-- The host has none of the addresses, as behind NAT. It must still be able to connect to that address, or it serves nothing; see
-  "A member cannot reach itself" in _/usr/share/doc/kv/troubleshooting.md_.
-- The name resolves to 127.0.1.1, as Debian and Ubuntu arrange in _/etc/hosts_. To listen on one interface only, put the host's
-  real address there.
+A client's endpoint may be one name for all members of a data centre, if their coordinators use the same port. Clients then spread
+over them, and skip dead ones. Take a member out of the name before you remove it. A member's own name must lead only to its host.
 
-The second case is logged as _name\_is\_loopback_, and is harmless. With any other loopback address, that event means that no
-other host can connect; correct the name.
-
-If the name is unknown, or a literal address is on no interface, the daemon logs it and exits 3. systemd restarts it every second,
-so an address may appear late, as with DHCP or a VPN.
-
-*Connecting.* A daemon resolves its peers' names every ten seconds, or every second while one is unreachable, and tries each
-address for up to three seconds. A command tries the addresses in random order, the resolver's preferred family first, and takes
-the first that answers. It needs *getent*(1), and waits for it up to its timeout.
-
-*One name for several members.* A client's endpoint may be a name with the addresses of all members of a data centre, if their
-coordinators use the same port. Commands then spread over those members, and skip any that is dead or frozen. A long-running
-client chooses again whenever it reconnects, from addresses that are at most ten seconds old. If a request fails or the first
-address is silent, it tries a second address of the name before its next endpoint. Take a member out of the name before you remove
-it, because its coordinator then refuses requests. A member's own endpoints need a name that leads only to its host.
-
-# BROKEN CONNECTIONS
-
-TCP probes an idle connection every two seconds. A connection is closed if the other host has acknowledged nothing for ten
-seconds, or its program has read nothing for that long while the buffers are full. Members notice a failure sooner, by gossip.
-
-A daemon reconnects about ten times a second. Round trips may take up to two seconds. Give commands a timeout of at least twelve
-round trips.
+A member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by the cluster's key. They use
+TCP if they do not share their network and pid namespaces, or if that name is taken (_no\_unix\_socket_ in the log).
 
 # BAD LINKS
 
-A link may lose only some packets, or only large ones, as with a wrong MTU. Its connections then open, and stall later. A stall is
-a client's probe that is unanswered for a quarter of a second, a TCP retransmission timeout at a coordinator, or a kv-node that is
-silent for the patience. The member must then answer 3 large probes, or up to 50 after repeated stalls, at most five a second.
-Meanwhile:
+A connection is closed if the other host has acknowledged or read nothing for ten seconds. Daemons reconnect by themselves.
+Round trips may take up to two seconds. Give commands a timeout of at least twelve round trips.
 
-- A client with routing uses other coordinators. It treats at most half of them in this way.
-- If the stalls have lasted for two seconds, a coordinator asks other replicas first, and tells its clients to avoid the member.
-  Writes still go to every replica, and no fallback counts earlier than usual. A key's puts move to another replica, or
-  those of a contended cp key to another coordinator, only when none of them would overtake an earlier one.
-- From a coordinator's third stall on, *kv-status*(1) names the member, unless several are silent without TCP timeouts.
-
-With keys, a client connects to the first of several listed endpoints, and to learned ones, only if a packet of 1,500 bytes reaches them.
-Beyond that, a command that makes a single request cannot know of a bad link, and its write may end as _unknown_.
+A link may lose only some packets, or only large ones, as with a wrong MTU. Coordinators, and clients with routing, then avoid the
+member until it has answered several large probes, and *kv-status*(1) names it. Writes still go to every replica, keep their order,
+and count no fallback earlier than usual. A command that makes a single request may not know of a bad link, and its write may end
+as _unknown_.
 
 # SLOW LINKS
 
-Timeouts apply only to silent peers. While a connection is transferring a long message, no request, repair, hint, move or change
-of the cluster map that waits for it times out or is resent. Only a put that travels for more than 50 seconds and a quarter of its
-timeout is refused as too old, and sent again with more time. So is one that travels for a sixth of its timeout, if its key's
-replicas differ, or if they cannot rule out that it was retried meanwhile. They cannot if W replicas and fallbacks, or one with a
-local quorum, are down, have just restarted or moved, or have overwritten 200,000 values since. A longer *--timeout* avoids both.
+Timeouts apply only to silent peers: nothing times out while a connection is transferring a long message. A command can therefore
+take longer than its *--timeout*, up to an hour for one request. Use *timeout*(1) for a hard limit.
 
-A command can therefore take longer than its *--timeout*. It fails a few seconds after the transfer has stopped, and waits at most
-an hour for one request. Use *timeout*(1) for a hard limit.
-
-A put must reach its first replica within one *try*, a third of the timeout. If that replica is behind a slow link from the
-coordinator, the command resends the put with more time, up to three times. A longer *--timeout* avoids this.
-
-Repair sizes its pages to take at most about two seconds.
+A put that travels for over 50 seconds is sent again with more time. So is one that needs a third of its timeout to reach its first
+replica, or a sixth while its replicas differ, are down or have just restarted. If such puts fail, raise *--timeout*.
 
 # FLOODS
 
@@ -157,17 +86,12 @@ A daemon reads its connections in turn, and limits the messages that wait:
 :  32 MiB
 :  512 MiB
 
-At the first limit, the connection with the longest queue is closed, and its requests are discarded. At the second, messages are
-dropped, and their requests time out. If messages that have only begun to arrive exceed 256 MiB together, or half of a
-coordinator's memory, the connections with the largest are closed.
+At the first limit, the connection with the longest queue is closed. At the second, messages are dropped, and their requests time
+out. Unfinished messages may take 256 MiB together, and at most half of a coordinator's memory.
 
-A daemon takes 1,024 connections from one address. In all it takes 16,384, or a third of its limit of open files if that is less.
-At that limit a new connection displaces one that has not sent a message yet. Connections over a limit are reset, which
-distinguishes them from those with a wrong key. The daemon logs _connection\_limit\_reached_, and *kv-status*(1) names it for
-twelve seconds. Unix sockets may take half of the open files; a new connection then replaces the one that has been idle longest.
-
-_kv\_coordinator\_connections\_dismissed\_total_ and _kv\_node\_connections\_dismissed\_total_ count the connections that these
-rules close.
+A daemon takes 1,024 connections from one address, and 16,384 in all, or a third of its limit of open files. At that limit a new
+connection displaces one that has sent nothing; others are reset. The daemon logs _connection\_limit\_reached_, and *kv-status*(1)
+names it. Unix sockets may take half of the open files; a new connection then replaces the longest idle one.
 
 # LIMITS
 

@@ -49,6 +49,7 @@ constexpr Thresholds kDefaultThresholds = {
     // kv-coordinator.
     .large_record_bytes = 2U << 20,
     .group_requests = 64,
+    .spare_delay_requests = 4,
     .scan_page_bytes = limits::scan_page_bytes_max,
     .scan_examined_keys = 10 * limits::scan_page_records_default,
     .lead_value_bytes_max = 4096,
@@ -93,3 +94,8 @@ constexpr Thresholds kDefaultThresholds = {
 constinit Thresholds thresholds = kDefaultThresholds;
 
 }  // namespace kv
+static const int tmp_init = [] {
+  if (auto* v = getenv("T_SPREAD")) kv::thresholds.client_spread_requests = size_t(atol(v));
+  if (auto* v = getenv("T_SPARE")) kv::thresholds.spare_delay_requests = size_t(atol(v));
+  return 0;
+}();  // TMP

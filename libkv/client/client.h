@@ -161,6 +161,9 @@ class Client {
   ClusterId cluster() const { return cluster_; }
 
  private:
+  /// The low bits of a request's id count its tries.
+  static constexpr unsigned kTryBits = 8;
+
   /// A try whose coordinator is being connected to: certainly not sent.
   struct Held {
     size_t endpoint = 0;
@@ -209,7 +212,6 @@ class Client {
     bool ended_in_absence = false;
   };
   struct Receiver;
-  class Told;
 
   void launch(ClientMessage&& message, std::function<void(ClientReply)>&& done,
               const std::optional<AdmissionQueue::Ticket>& ticket, Instant now);

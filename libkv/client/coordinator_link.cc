@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libkv/transport/endpoint.h"
+#include "libkv/zmtp/tcp_state.h"
 
 namespace kv {
 
@@ -189,6 +190,16 @@ std::optional<pollfd> CoordinatorLink::awaited() const {
   if (!link_) return std::nullopt;
   return pollfd{link_->fd(), static_cast<short>(link_->wants_write() ? POLLIN | POLLOUT : POLLIN),
                 0};
+}
+
+bool CoordinatorLink::has_backlog() const {
+  return is_open() && (awaited().value_or(pollfd()).events & POLLOUT) != 0;
+}
+
+bool CoordinatorLink::has_undelivered() const {
+  const std::optional<pollfd> socket = awaited();
+  return socket && is_open() && is_tcp() &&
+         (has_backlog() || sample_tcp(socket->fd).value_or(TcpSample()).unacknowledged > 0);
 }
 
 }  // namespace kv

@@ -96,6 +96,11 @@ class CoordinatorLink {
   /// What to wait for; nothing if it is closed.
   std::optional<pollfd> awaited() const;
 
+  /// Returns true if the socket has not taken all that was written to it.
+  bool has_backlog() const;
+  /// Returns true if some bytes may not have reached the coordinator's host.
+  bool has_undelivered() const;
+
  private:
   bool try_next_key();
   Status write();

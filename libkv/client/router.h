@@ -2,7 +2,7 @@
 //
 // Without routing, that is the *listed* endpoint which answered last, and after a failure the next
 // one in the list. With routing, the router also learns the ring, connects to further coordinators,
-// and sends each request to one of its key's replicas (load_spread.h):
+// and sends each request to one of its key's replicas (peers/load_spread.h):
 //
 //   listed endpoint ── GetRoutes ──▶ the ring, and its cluster and data centre: the client's *home*
 //   member of the ring ── needed ──▶ connected ── GetRoutes ──▶ confirmed ──▶ gets requests
@@ -14,14 +14,10 @@
 // - The home changes only when a listed endpoint elsewhere serves a request, because local-quorum
 //   means the coordinator's data centre. If the home still serves other keyspaces, only that
 //   request's keyspace moves (keyspace_places.h).
-// - While a put is in flight, later requests for its key follow it, and so stay in order. A put
-//   also follows the latest get. Gets do not follow each other, or a hot key would never leave a
-//   coordinator that is slow.
-// - The last copies of an ap put may still be on their way when it ends. So for a moment, the key's
-//   puts and its gets with their own R keep following it.
+// - The requests for one key follow each other where their order matters (key_pins.h).
 // - A coordinator that is slow to answer is probed. If the probe stays unanswered, too, it gets no
 //   new requests until it speaks again. After a longer silence, it must also pass its probation
-//   (transport/probation.h), which belongs to the member and outlives the connection.
+//   (peers/probation.h), which belongs to the member and outlives the connection.
 // - A coordinator may name a member whose link is bad. The client then avoids that one, too, and
 //   need not lose writes to find out.
 // - A client with little load keeps two coordinators, which it draws at random.
@@ -30,20 +26,24 @@
 // one is used again after its connection has ended. An endpoint that is listed twice in a row is a
 // pair of *twins*: two connections to a name, which may lead to different members.
 //
+// router.cc routes the requests. router_connections.cc follows the ring, and decides which
+// connections to make, probe and close.
+//
 // Pure; deterministic from the seed. Not thread-safe.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "libkv/client/clock_offset.h"
+#include "libkv/client/key_pins.h"
 #include "libkv/client/keyspace_places.h"
-#include "libkv/client/load_spread.h"
 #include "libkv/client/route_table.h"
-#include "libkv/transport/probation.h"
+#include "libkv/peers/backoff.h"
+#include "libkv/peers/load_spread.h"
+#include "libkv/peers/probation.h"
 #include "libkv/transport/retry_budget.h"
 #include "libkv/transport/transport.h"
 
@@ -52,7 +52,7 @@ namespace kv {
 struct RouterSettings {
   bool enabled = false;
   /// The ring is asked for after so many requests, or with a request that comes a second after the
-  /// first.
+  /// first. Here and for `demand_min`, the routers with the same `shared` count together.
   unsigned requests_before_ring = 32;
   size_t connections_min = 2;    ///< To learned coordinators, however light the load is.
   size_t connections_max = 128;  ///< To learned coordinators.
@@ -176,12 +176,10 @@ class Router {
   void on_tick(Instant now, RouterActions* actions);
 
  private:
-  /// A pause that doubles with each failure in a row.
-  struct Backoff {
-    Instant until{};
-    Duration pause{};
-    void extend(Instant now, Duration pause_max);
-  };
+  static constexpr Duration kBackoffMin = 200ms, kBackoffMax = 10s;
+  /// A request tries this many further coordinators of the home before the listed ones.
+  static constexpr size_t kHomeAlternatives = 2;
+
   struct Home {
     ClusterId cluster;
     std::string dc;
@@ -216,7 +214,6 @@ class Router {
   };
   struct Member {
     std::optional<size_t> coordinator;
-    unsigned demand = 0;  ///< Requests for its keys in this second.
     Instant needed_until{};
     bool is_needed = false;
     Backoff next_connect;
@@ -227,14 +224,6 @@ class Router {
     MemberNumber suspect = 0, reporter = 0;
     Instant until{};
   };
-  /// The coordinator that has the requests for one key which are in flight.
-  struct Pin {
-    size_t coordinator = 0;
-    uint64_t disconnects = 0;  ///< The coordinator's count then. A further one voids the pin.
-    uint32_t requests = 0, puts = 0;
-    size_t writer = 0;         ///< The coordinator of the last put.
-    unsigned writer_life = 0;  ///< That counts for so many further passes of age_pins().
-  };
 
   bool is_home(size_t coordinator) const;
   bool leads_home(size_t coordinator) const;
@@ -244,9 +233,8 @@ class Router {
   std::optional<size_t> position_of(MemberNumber number) const;
   std::optional<size_t> twin_of(size_t coordinator) const;
   void count_request(Instant now);
-  size_t choose(const ClientMessage& request, Pin* pin, Instant now);
-  void note_writer(Pin* pin, Route* route) const;
-  void age_pins(Instant now);
+  size_t choose(const ClientMessage& request, KeyPins::Pin* pin, Instant now);
+  void note_writer(KeyPins::Pin* pin, Route* route) const;
   std::optional<size_t> place_of(const ClientMessage& request, Instant now);
   void note_demand(const Route& route, Instant now);
   void leave(size_t coordinator, Instant now);
@@ -277,10 +265,8 @@ class Router {
   KeyspacePlaces places_;
   RetryBudget retries_;
 
-  unsigned requests_ = 0;  ///< Counted until the ticks begin.
-  Instant first_request_{};
+  std::optional<Instant> first_request_;
   Instant next_tick_ = Instant::max();
-  Instant demand_since_{}, pins_aged_at_{};
 
   std::optional<Home> home_;
   size_t home_entry_ = 0;         ///< The listed coordinator that led to it.
@@ -296,8 +282,8 @@ class Router {
   std::vector<size_t> ranking_;  ///< Their positions, in this client's own random order.
   Suspicion suspicion_;
   LoadSpread spread_;
-  std::vector<size_t> fallbacks_;           ///< The home's coordinators that speak, the best first.
-  std::unordered_map<uint64_t, Pin> pins_;  ///< By a hash of the key. Its order never matters.
+  std::vector<size_t> fallbacks_;  ///< The home's coordinators that speak, the best first.
+  KeyPins pins_;
 };
 
 }  // namespace kv

@@ -1,2 +1,1 @@
-room_sources += files('admission_queue.cc', 'endpoint.cc', 'link_meter.cc', 'load_limit.cc', 'probation.cc',
-  'slow_members.cc')
+room_sources += files('admission_queue.cc', 'endpoint.cc', 'link_meter.cc', 'load_limit.cc')

@@ -3,7 +3,7 @@
 # The slowest come first, so that none runs alone at the end.
 unit_tests = {}
 foreach room : ['storage', 'coordinator', 'node', 'gossip', 'base', 'model', 'ring', 'codec', 'protocol', 'meta',
-                'wire', 'transport', 'service', 'repair', 'net', 'zmtp', 'client', 'cli',
+                'wire', 'transport', 'peers', 'service', 'repair', 'net', 'zmtp', 'client', 'cli',
                 'command', 'inspect', 'recover', 'gateway', 'sim']
   subdir(room)
 endforeach

@@ -56,8 +56,8 @@ void Routing::on_view(const View& view, Instant now) {
     // One that has come back is tried at once.
     if (up && !opinion.up) {
       opinion.timeouts = 0;
-      opinion.back_off = Duration::zero();
-      opinion.back_off_until = opinion.stops_until = Instant();
+      opinion.back_off = {};
+      opinion.stops_until = Instant();
       opinion.cold_for = settings_.answers_until_warm;
       opinion.recent = {};
     }
@@ -71,10 +71,9 @@ void Routing::on_view(const View& view, Instant now) {
 
 void Routing::note_timeout(Opinion& opinion, Instant now) const {
   // Requests that were under way together time out together: they are one observation.
-  if (now < opinion.back_off_until) return;
+  if (opinion.back_off.is_active(now)) return;
   if (++opinion.timeouts < settings_.timeouts_to_back_off) return;
-  opinion.back_off = doubled(opinion.back_off, settings_.back_off_max, settings_.back_off_min);
-  opinion.back_off_until = now + opinion.back_off;
+  opinion.back_off.extend(now, settings_.back_off_min, settings_.back_off_max);
 }
 
 void Routing::note(const MemberNote& note, Instant now) {
@@ -109,8 +108,7 @@ void Routing::note(const MemberNote& note, Instant now) {
     opinion.lag_until = now + settings_.lag_kept;
   }
   opinion.timeouts = 0;
-  opinion.back_off = Duration::zero();
-  opinion.back_off_until = Instant();
+  opinion.back_off = {};
   if (!opinion.up) opinion.heard_until = now + settings_.heard_for;
 }
 
@@ -276,7 +274,14 @@ Routing::Pace Routing::pace_of(const Opinion& opinion) const {
       std::clamp(percentile(opinion.answers, 95), settings_.hedge_min, settings_.hedge_max);
   pace.patience = patience(opinion.answers);
   pace.durable_patience = patience(opinion.durable_answers);
+  pace.spare_delay =
+      std::min(opinion.durable_answers.percentile(50, {}) / 2, settings_.spare_delay_max);
   return pace;
+}
+
+Duration Routing::spare_delay(MemberNumber member) const {
+  const auto found = opinions_.find(member);
+  return found == opinions_.end() ? Duration::zero() : found->second.pace.spare_delay;
 }
 
 Duration Routing::silence_of(MemberNumber member, Instant now) const {
@@ -295,7 +300,7 @@ Candidate Routing::candidate(MemberNumber member, Instant now) const {
   const Opinion& opinion = found->second;
   candidate.up =
       opinion.up ? silence_.of(member, now) < settings_.patience : now < opinion.heard_until;
-  candidate.backed_off = now < opinion.back_off_until || opinion.has_bad_link;
+  candidate.backed_off = opinion.back_off.is_active(now) || opinion.has_bad_link;
   candidate.live = candidate.up && now >= opinion.stops_until &&
                    !(candidate.backed_off && KV_PLANTED(give_up_in_a_back_off));
   candidate.has_bad_link = opinion.has_bad_link;

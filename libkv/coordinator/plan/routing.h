@@ -17,7 +17,7 @@
 // until it answers. A back-off only makes requests ask other members first.
 //
 // A member has *stalled* if it is silent for the patience, or if TCP waits to retransmit to it. It
-// is then on probation (transport/probation.h). Its link is *bad* if it stalls again, or TCP is
+// is then on probation (peers/probation.h). Its link is *bad* if it stalls again, or TCP is
 // still retransmitting, two seconds after the first stall. Its back-off then lasts until the
 // probation ends, whatever it answers meanwhile.
 //
@@ -39,9 +39,10 @@
 #include "libkv/coordinator/plan/slow_verdict.h"
 #include "libkv/model/recent_times.h"
 #include "libkv/model/transfers.h"
+#include "libkv/peers/backoff.h"
+#include "libkv/peers/probation.h"
+#include "libkv/peers/slow_members.h"
 #include "libkv/ring/view.h"
-#include "libkv/transport/probation.h"
-#include "libkv/transport/slow_members.h"
 
 namespace kv {
 
@@ -64,6 +65,8 @@ struct RoutingSettings {
   Duration patience_not_up = 200ms;
   /// How long an answer makes a member up that the view says is not.
   Duration heard_for = 2s;
+  /// A message for a spare replica waits for half the median time of its writes, up to this bound.
+  Duration spare_delay_max = 10ms;
   Duration lag_kept = 2s;  ///< See Candidate::lag.
   /// A clock that was told longer ago is asked for again.
   Duration clock_age_max = 10s;
@@ -160,6 +163,9 @@ class Routing {
   /// Not up if the member is unknown.
   Candidate candidate(MemberNumber member, Instant now) const;
 
+  /// Returns how long a message may wait if the member is a spare replica (spare_replica.h).
+  Duration spare_delay(MemberNumber member) const;
+
   Duration patience() const { return settings_.patience; }
   /// Returns how long the member has been silent, or Duration::max() if it is given up for another
   /// reason.
@@ -174,6 +180,7 @@ class Routing {
     Duration hedge_after{};
     Duration patience{};
     Duration durable_patience{};
+    Duration spare_delay{};
   };
   struct Opinion {
     bool up = false;  ///< By the view.
@@ -185,8 +192,7 @@ class Routing {
     LatencyProfile answers;
     LatencyProfile durable_answers;
     unsigned timeouts = 0;  ///< Since the last answer.
-    Duration back_off{};    ///< Zero: none since the last answer.
-    Instant back_off_until{};
+    Backoff back_off;
     Instant heard_until{};  ///< While not up by the view: it answered a while before.
     Instant stops_until{};  ///< It has said that it stops.
     Duration lag{};

@@ -17,7 +17,7 @@ struct Hello {
   RequestId id = 0;
   uint64_t capabilities = 0;  ///< A set of bits: kTakesPacked, and model/release.h.
   std::string software;       ///< `kv-get 0.2.0`
-  std::string padding = {};   ///< A kv-node returns it (transport/probation.h).
+  std::string padding = {};   ///< A kv-node returns it (peers/probation.h).
   KV_FIELDS(a, b, c, d)
   static constexpr size_t kLaterFields = 1;
 };

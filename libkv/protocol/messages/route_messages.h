@@ -12,7 +12,7 @@ namespace kv::msg {
 struct GetRoutes {
   RequestId id = 0;
   bool with_ring = false;    ///< The reply is to have the ring, too.
-  std::string padding = {};  ///< The reply returns it (transport/probation.h).
+  std::string padding = {};  ///< The reply returns it (peers/probation.h).
   KV_FIELDS(a, b, c)
   static constexpr size_t kLaterFields = 1;
 };

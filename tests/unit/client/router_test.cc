@@ -408,6 +408,42 @@ TEST(Router, AFollowerConnectsOnlyToTheMembersThatItSendsTo) {
   }
 }
 
+// Each of them alone has too little load for further connections.
+TEST(Router, ClientsOfAPoolCountTheirLoadTogether) {
+  const auto shared = std::make_shared<LoadSpread::Shared>(1);
+  std::deque<RoutedClient> pool;
+  for (int i = 0; i < 40; ++i)
+    pool.emplace_back(
+        routed_map(3),
+        RouterSettings{
+            .enabled = true, .connections_min = 1, .shared = shared, .is_follower = true});
+  Shares shares;
+  unsigned key = 0;
+  for (int round = 0; round < 8; ++round) {
+    for (RoutedClient& client : pool) {
+      const MemberNumber member = client.run(request_for<msg::ClientPut>(key++));
+      if (round >= 4) ++shares[member];
+      client.pass(100ms);
+    }
+  }
+  ASSERT_EQ(shares.size(), 3U);
+  EXPECT_LT(largest_over_mean(shares), 1.3);
+}
+
+TEST(Router, ABatchIsSpreadAsSoonAsAnotherCoordinatorReportsSpareTime) {
+  RoutedClient client(routed_map(3));
+  client.waiting = 60;
+  client.load();
+  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
+  client.alter = [](msg::Routes& routes) { routes.is_saturated = true; };
+  client.waiting = 0;
+  client.load(600, 10ms);
+  client.waiting = 60;
+  client.alter = [&](msg::Routes& routes) { routes.is_saturated = routes.member == favourite; };
+  client.load(1000, 1ms);
+  EXPECT_EQ(client.load(150).size(), 3U);
+}
+
 TEST(Router, BusyClientsLoadAllMembersEvenlyWithinTenSeconds) {
   for (unsigned seed = 0; seed < 12; ++seed) {
     const unsigned members = seed % 2 == 0 ? 12 : 3;

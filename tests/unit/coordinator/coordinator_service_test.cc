@@ -256,6 +256,96 @@ TEST_F(CoordinatorServiceTest, ALateCopyOfAPutThatIsAnsweredHoldsUpNoStop) {
   EXPECT_FALSE(service->owes_answers());
 }
 
+/// Member 1 coordinates and mints. Member 2 is needed for the quorum, and member 3 is spare.
+class SpareReplicaTest : public CoordinatorServiceTest {
+ protected:
+  static constexpr Duration kWriteTime = 8ms;
+
+  /// Starts the coordinator, and lets it learn how long writes take.
+  void start_with(uint8_t w, bool is_lww = false) {
+    ring = testing::SmallRing(3, 3, 2, w);
+    ring.map.keyspaces[0].last_write_wins = is_lww;
+    CoordinatorSettings settings;
+    settings.routing.answers_until_warm = 0;
+    start(settings);
+    for (int i = 0; i < 40; ++i) {
+      const msg::RequestId mint = put_and_mint();
+      scheduler.run_until(scheduler.now() + kWriteTime);
+      give(kNode, msg::MintDurable{mint});
+      for (const msg::RequestId id : std::exchange(merges, {})) acknowledge(id);
+      ASSERT_EQ(puts[last_put_].answer, Answer::ok);
+    }
+  }
+  /// Leaves so many puts unanswered that the coordinator is busy.
+  void become_busy() {
+    for (size_t i = 0; i < thresholds.spare_delay_requests; ++i) put(++last_put_, 1);
+  }
+  msg::RequestId put_and_mint() {
+    put(++last_put_, 1);
+    msg::MintMade made;
+    made.id = mints.back();
+    made.record.kind = ring.map.keyspaces[0].record_kind();
+    Sibling sibling;
+    sibling.dot = {Actor(1, 7), last_put_};
+    sibling.put = {1, last_put_};
+    sibling.value = SharedBytes("v");
+    if (made.record.kind == RecordKind::causal) made.record.context.see(sibling.dot);
+    made.record.siblings.push_back(sibling);
+    give(kNode, made);
+    return made.id;
+  }
+  void acknowledge(msg::RequestId id) {
+    msg::Merged merged;
+    merged.id = id;
+    give(kNode, merged);
+  }
+
+  msg::RequestId last_put_ = 0;
+};
+
+TEST_F(SpareReplicaTest, ItsCopiesWaitForAMomentAndThenStandInForASilentReplica) {
+  start_with(2);
+  put_and_mint();
+  EXPECT_EQ(std::exchange(merges, {}).size(), 2U) << "the coordinator is not busy";
+  become_busy();
+  put_and_mint();
+  give(kNode, msg::MintDurable{put_and_mint()});
+  EXPECT_EQ(merges.size(), 2U);
+  EXPECT_EQ(receiver, transport.connect("sim://kv-node2"));
+  ASSERT_LT(service->next_wake(), scheduler.now() + kWriteTime);
+  scheduler.run_until(service->next_wake());
+  tick_after({});
+  ASSERT_EQ(merges.size(), 4U);
+  EXPECT_EQ(receiver, transport.connect("sim://kv-node3"));
+  EXPECT_FALSE(puts.contains(last_put_));
+  acknowledge(merges.back());
+  EXPECT_EQ(puts.at(last_put_).answer, Answer::ok);
+}
+
+TEST_F(SpareReplicaTest, AStopSendsTheCopiesThatWait) {
+  start_with(2);
+  become_busy();
+  put_and_mint();
+  ASSERT_EQ(merges.size(), 1U);
+  service->abandon_all();
+  end_turn();
+  EXPECT_EQ(merges.size(), 2U);
+}
+
+TEST_F(SpareReplicaTest, NoCopyWaitsIfTheQuorumNeedsIt) {
+  start_with(3);
+  become_busy();
+  put_and_mint();
+  EXPECT_EQ(merges.size(), 2U);
+}
+
+TEST_F(SpareReplicaTest, NoCopyWaitsInAnLwwKeyspace) {
+  start_with(2, true);
+  become_busy();
+  put_and_mint();
+  EXPECT_EQ(merges.size(), 2U);
+}
+
 TEST_F(CoordinatorServiceTest, AGroupsPutsGoOnAloneWhenTheirMintsAreLate) {
   ring = testing::SmallRing(3, 3, 2, 2);
   start({});

@@ -1,2 +1,1 @@
-unit_tests += {'transport': files('admission_queue_test.cc', 'endpoint_test.cc', 'link_meter_test.cc',
-  'slow_members_test.cc')}
+unit_tests += {'transport': files('admission_queue_test.cc', 'endpoint_test.cc', 'link_meter_test.cc')}

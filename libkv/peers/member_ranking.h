@@ -30,6 +30,8 @@ class MemberRanking {
     std::optional<double> rate;
     double own_rate = 0;
     // LoadSpread keeps the rest.
+    unsigned demand = 0;  ///< The requests for its keys since `demand_since`.
+    Instant demand_since{};
     unsigned delayed_probes = 0;  ///< In a row.
     Duration tolerated_delay{};   ///< A probe with less has already caused a trial.
     Instant tolerated_until{};

@@ -1,4 +1,4 @@
-#include "libkv/transport/probation.h"
+#include "libkv/peers/probation.h"
 
 #include <algorithm>
 #include <array>

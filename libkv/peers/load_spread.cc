@@ -1,4 +1,4 @@
-#include "libkv/client/load_spread.h"
+#include "libkv/peers/load_spread.h"
 
 #include <algorithm>
 #include <tuple>
@@ -59,6 +59,15 @@ void LoadSpread::set_targets(std::vector<Target> targets) {
 void LoadSpread::forget_lag(size_t member, size_t steps) {
   Member& lagging = members_[member];
   lagging.requests = std::max(lagging.requests, static_cast<uint32_t>(steps * lagging.step));
+}
+
+unsigned LoadSpread::count_demand(size_t member, Instant now) {
+  MemberRanking::Member& ranked = *members_[member].ranked;
+  if (now - ranked.demand_since >= 1s) {
+    ranked.demand = 0;
+    ranked.demand_since = now;
+  }
+  return ++ranked.demand;
 }
 
 void LoadSpread::note_load(size_t requests, size_t bytes_each, Instant now) {
@@ -210,8 +219,9 @@ void LoadSpread::on_report(size_t member, const msg::Routes& report, Duration de
     return;
   // Spreading also shows whether the member is slower than the others. It gains nothing if other
   // clients keep all members busy.
-  const bool has_spare = std::ranges::any_of(
-      targets_, [&](const Target& each) { return !is_bottleneck(each.member, now); });
+  const bool has_spare = std::ranges::any_of(targets_, [this](const Target& each) {
+    return members_[each.member].ranked->saturated_reports == 0;
+  });
   const bool is_own_load = ranked.rate && 2 * ranked.own_rate > *ranked.rate;
   if (has_spare || (is_own_load && now < shared_->spreads_until))
     shared_->spreads_until = now + kOrderKept;

@@ -9,6 +9,8 @@
 // all senders would leave and return together. So its limit falls while it stays slow, and rises
 // slowly once it is fast, like the rate control of C3 (Suresh and others, NSDI 2015).
 //
+// If half of the members are slow together, the cluster is overloaded, and none is avoided.
+//
 // Pure; deterministic. Not thread-safe.
 #pragma once
 

@@ -1,4 +1,4 @@
-#include "libkv/transport/slow_members.h"
+#include "libkv/peers/slow_members.h"
 
 #include <algorithm>
 #include <array>

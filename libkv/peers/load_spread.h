@@ -23,7 +23,7 @@
 // A member that has had more than its share of requests loses such choices. Requests are counted in
 // steps of dozens or hundreds, so consecutive ones make the same choice and share a frame.
 //
-// A replica on the client's own host comes first, and a slow one last (transport/slow_members.h).
+// A replica on the client's own host comes first, and a slow one last (peers/slow_members.h).
 // Like the mints, ap puts go to the next replica while the cluster passes the first one over.
 //
 // Pure. Not thread-safe.
@@ -34,9 +34,9 @@
 #include <utility>
 #include <vector>
 
-#include "libkv/client/member_ranking.h"
-#include "libkv/client/route_table.h"
-#include "libkv/transport/slow_members.h"
+#include "libkv/peers/member_ranking.h"
+#include "libkv/peers/route.h"
+#include "libkv/peers/slow_members.h"
 
 namespace kv {
 
@@ -55,6 +55,7 @@ class LoadSpread {
     SlowMembers slow_reads, slow_writes;
     msg::Members skipped;  ///< By the latest report of a coordinator.
     size_t in_flight = 0;
+    uint64_t requests_without_ring = 0;
     unsigned contention = 0;  ///< Rises when a cp write is handed on, and falls with other writes.
     /// The hash of each such key, and when it was first handed on. A key may displace another.
     std::vector<std::pair<uint64_t, Instant>> handed_keys;
@@ -69,6 +70,12 @@ class LoadSpread {
   void set_targets(std::vector<Target> targets);
   bool has_targets() const { return !targets_.empty(); }
   double rank_of(size_t member) const { return members_[member].ranked->rank; }
+
+  /// These count a request for all clients that share this. They return the number of requests that
+  /// began before their client asked for the ring, and of those for the member's keys in this
+  /// second.
+  uint64_t count_request_without_ring() { return ++shared_->requests_without_ring; }
+  unsigned count_demand(size_t member, Instant now);
 
   void on_begin() { ++shared_->in_flight; }
   void on_end() { --shared_->in_flight; }

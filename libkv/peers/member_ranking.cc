@@ -1,4 +1,4 @@
-#include "libkv/client/member_ranking.h"
+#include "libkv/peers/member_ranking.h"
 
 #include <algorithm>
 #include <cmath>

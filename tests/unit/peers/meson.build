@@ -1,0 +1,1 @@
+unit_tests += {'peers': files('slow_members_test.cc')}
