@@ -24,9 +24,10 @@ endif
 # The option cpp_std of meson 1.0 does not know this standard.
 standard = '-std=c++23'
 add_project_arguments(standard, language: 'cpp')
-# With these, the programs also run on hosts whose C++ runtime is older than the compiler's.
+# With these, the programs also run on hosts whose C++ runtime is older than the compiler's. libzmq keeps using the
+# host's runtime, because the programs do not export theirs.
 if get_option('b_sanitize') == 'none'
-  add_project_link_arguments('-static-libstdc++', '-static-libgcc', language: 'cpp')
+  add_project_link_arguments('-static-libstdc++', '-static-libgcc', '-Wl,--exclude-libs,ALL', language: 'cpp')
 endif
 add_project_arguments(
   compiler.get_supported_arguments([

@@ -33,6 +33,7 @@ fallbacks and leaving members; with _local-quorum_, half of one data centre's re
 as unread.
 
 With the default quorums, any one member may therefore be down. With W = 1, none may be down that can take the keyspace's writes.
+With _local-quorum_, none may be down in a data centre that has only one or two replicas.
 
 With *--r* or *--sloppy*, an incomplete dump is marked, and exits 0 with a warning. Do not replace a good dump with it. During an
 upgrade, *kv-dump* warns if it cannot check completeness.

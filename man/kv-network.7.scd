@@ -16,11 +16,13 @@ then outlives the listed members, although its next start needs one. Routing is 
 and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* overrides that.
 
 *Load.* A light client keeps two connections, and prefers its own host. A heavy one spreads its requests over up to 128 members.
-Behind a tunnel or firewall it keeps to those that it can reach. Its requests for one key keep their order. To fill frames, a
+Behind a tunnel or firewall it keeps to those that it can reach. While a put is in flight, later requests for its key follow it. For a
+second after an ap put, so do the key's puts and its gets with their own R, unless that coordinator is slow or fails. To fill frames, a
 busy client may delay a request by 10 ms, and a busy coordinator a copy that no quorum needs.
 
 *Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
-recovery. ap puts skip it once two coordinators agree, for ten seconds to five minutes. It still gets every write. Puts in an lww
+recovery. ap puts skip it while two coordinators find it ten times slower than the others, and slower than 20 ms. That lasts at
+least ten seconds, and longer after a relapse. It still gets every write. Puts in an lww
 keyspace keep waiting for it, because a replica whose clock is behind could lose them.
 
 *Failures.* A client leaves a silent coordinator within a fraction of a second, and sends its pending gets and puts elsewhere after
@@ -43,14 +45,16 @@ event _name\_is\_loopback_ is harmless for 127.0.1.1; otherwise, correct the nam
 on no interface, the daemon exits 3, and systemd restarts it. It resolves its peers' names again every ten seconds.
 
 A client's endpoint may be one name for all members of a data centre, if their coordinators use the same port. Clients then spread
-over them, and skip dead ones. Take a member out of the name before you remove it. A member's own name must lead only to its host.
+over them, skip dead ones, and resolve the name again when they reconnect.
+Take a member out of the name before you remove it. A member's own name must lead only to its host.
 
 A member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by the cluster's key. They use
 TCP if they do not share their network and pid namespaces, or if that name is taken (_no\_unix\_socket_ in the log).
 
 # BAD LINKS
 
-A connection is closed if the other host has acknowledged or read nothing for ten seconds. Daemons reconnect by themselves.
+A connection is closed if the other host has acknowledged nothing for ten seconds, or its buffers have been full for that long.
+Daemons reconnect by themselves.
 Round trips may take up to two seconds. Give commands a timeout of at least twelve round trips.
 
 A link may lose only some packets, or only large ones, as with a wrong MTU. Coordinators, and clients with routing, then avoid the
@@ -61,7 +65,7 @@ as _unknown_.
 # SLOW LINKS
 
 Timeouts apply only to silent peers: nothing times out while a connection is transferring a long message. A command can therefore
-take longer than its *--timeout*, up to an hour for one request. Use *timeout*(1) for a hard limit.
+take longer than its *--timeout*, up to an hour for one request. It fails a few seconds after the transfer has stopped. Use *timeout*(1) for a hard limit.
 
 A put that travels for over 50 seconds is sent again with more time. So is one that needs a third of its timeout to reach its first
 replica, or a sixth while its replicas differ, are down or have just restarted. If such puts fail, raise *--timeout*.

@@ -94,8 +94,3 @@ constexpr Thresholds kDefaultThresholds = {
 constinit Thresholds thresholds = kDefaultThresholds;
 
 }  // namespace kv
-static const int tmp_init = [] {
-  if (auto* v = getenv("T_SPREAD")) kv::thresholds.client_spread_requests = size_t(atol(v));
-  if (auto* v = getenv("T_SPARE")) kv::thresholds.spare_delay_requests = size_t(atol(v));
-  return 0;
-}();  // TMP

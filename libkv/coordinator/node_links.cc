@@ -78,8 +78,7 @@ void NodeLinks::send(const std::vector<ToNode>& requests, size_t clients_waiting
     const Addressee to = watch_.node(request.to);
     const bool is_dead = watch_.map()->is_dead(request.to) && !KV_PLANTED(count_the_dead);
     const PeerId peer = is_dead ? PeerId::none : to.peer;
-    const Instant send_by =
-        is_busy && request.is_spare ? now + routing_.spare_delay(request.to) : Instant();
+    const Instant send_by = is_busy && request.is_spare ? now + routing_.spare_delay() : Instant();
     std::visit(
         [&](const auto& message) {
           // A search cannot do without a certain member: its question waits for the connection,

@@ -245,7 +245,8 @@ Report NodeService::status() const {
     lacking.append(Report::object()
                        .set("placement", copy.placement)
                        .set("partition", copy.partition)
-                       .set("silent", silent));
+                       .set("silent", silent)
+                       .set("caught_up", replica_->has_caught_up(copy)));
   report.set("copies_refilling", std::move(lacking));
   report.set("copies_damaged", report_of_partitions(replica_->damaged()));
   report.set("copies_outdated", report_of_partitions(replica_->outdated()));

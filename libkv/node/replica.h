@@ -158,6 +158,9 @@ class Replica {
   /// The partitions whose copy has lost something that is not here again yet; true: it is, and the
   /// copy only takes part in no round for linearizable keys yet.
   std::map<PartitionKey, bool> lacking() const;
+  bool has_caught_up(const PartitionKey& copy) const {
+    return core_.partitions.refilling.has_caught_up(copy);
+  }
   bool log_has_failed() const { return core_.store.durable.failed(); }
   const std::set<PartitionKey>& damaged() const { return core_.partitions.damaged; }
   /// The copies that have missed a purge, and serve nothing until they are dropped or adopted.

@@ -78,6 +78,9 @@ class OutageJudge {
     for (const MemberSurvey& member : survey.members) {
       if (member.node().disk_is_full || !member.node().refusing.empty())
         full_.insert(member.member);
+      for (const NodeReport::Refill& copy : member.node().copies_refilling)
+        if (!copy.silent && !copy.caught_up)
+          behind_.emplace(member.member, copy.key.placement, copy.key.partition);
       const auto number = static_cast<uint32_t>(dc_numbers_.size());
       dc_number_of_[member.member] =
           dc_numbers_.try_emplace(dc_of(survey, member.member), number).first->second;
@@ -114,7 +117,8 @@ class OutageJudge {
   struct RowState {
     std::span<const Slot> slots;
     Slots read = 0, read_whole = 0, read_judged = 0;
-    Slots voting = 0;  ///< In the rounds of cp keys.
+    Slots read_caught_up = 0;  ///< Whole, as far as sloppy reads are concerned.
+    Slots voting = 0;          ///< In the rounds of cp keys.
     Slots with_room = 0, whole = 0, judged = 0;
     size_t fallbacks = 0, fallbacks_with_room = 0;
   };
@@ -143,6 +147,7 @@ class OutageJudge {
       const bool is_judged = std::ranges::all_of(both, not_in(unjudged_));
       set_if(is_up(reader), &state.read);
       set_if(not_in(refilling_)(reader), &state.read_whole);
+      set_if(not_in(behind_)(reader), &state.read_caught_up);
       set_if(not_in(unjudged_)(reader), &state.read_judged);
       set_if(is_judged && std::ranges::all_of(both, not_in(silent_)), &state.voting);
       set_if(std::ranges::all_of(both, has_room), &state.with_room);
@@ -172,13 +177,12 @@ class OutageJudge {
 
   static bool serves_ap_reads(const RowState& row, const Report& keyspace, const QuorumRule& rule) {
     if (flag_at(keyspace, {"strict"})) return rule.is_met(row.read_whole & row.read_judged);
-    // Other reads count a copy that may have lost keys until the loss is confirmed.
-    const Slots counted = row.read_whole | (row.read & ~row.read_judged);
-    if (keyspace.find("r_quorum") != nullptr) return rule.is_met(counted);
+    if (keyspace.find("r_quorum") != nullptr) return rule.is_met(row.read_caught_up);
     // Fallbacks and replicas that refill count, but one replica must be whole. If all of them
     // refill, the read takes what they have.
     const bool all_are_up = (row.read & rule.slots()) == rule.slots();
-    return ((counted & rule.slots()) != 0 || all_are_up) && rule.is_met(row.read, row.fallbacks);
+    return ((row.read_caught_up & rule.slots()) != 0 || all_are_up) &&
+           rule.is_met(row.read, row.fallbacks);
   }
 
   static bool serves_ap_writes(const RowState& row, const Report& keyspace,
@@ -214,6 +218,7 @@ class OutageJudge {
 
   const ClusterSurvey& survey_;
   const std::set<Copy> refilling_, silent_, unjudged_;
+  std::set<Copy> behind_;  ///< The copies that refill, and have not caught up.
   std::vector<Placement> placements_;
   MemberSet full_;
   std::set<std::string> served_;

@@ -109,6 +109,7 @@ void read_common_fields(const FieldReader& in, DaemonReport* daemon) {
 void read_fields(const FieldReader& in, NodeReport::Refill* refill) {
   read_fields(in, &refill->key);
   in["silent"].read(&refill->silent);
+  in["caught_up"].read(&refill->caught_up);
 }
 
 void read_fields(const FieldReader& in, NodeReport::Intent* intent) {

@@ -43,7 +43,8 @@ struct DaemonReport {
 struct NodeReport : DaemonReport {
   struct Refill {
     PartitionKey key;
-    bool silent = false;  ///< The replica has its data again, but takes part in no cp round yet.
+    bool silent = false;     ///< The replica has its data again, but takes part in no cp round yet.
+    bool caught_up = false;  ///< It still refills, but counts for reads of sloppy keyspaces.
   };
   struct Intent {
     uint64_t age_us = 0;

@@ -279,8 +279,8 @@ Routing::Pace Routing::pace_of(const Opinion& opinion) const {
   return pace;
 }
 
-Duration Routing::spare_delay(MemberNumber member) const {
-  const auto found = opinions_.find(member);
+Duration Routing::spare_delay() const {
+  const auto found = opinions_.find(own_member_);
   return found == opinions_.end() ? Duration::zero() : found->second.pace.spare_delay;
 }
 

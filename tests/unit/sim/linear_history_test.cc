@@ -52,10 +52,9 @@ TEST(LinearHistory, HalfOfATransactionAndWriteSkewFitNoOrder) {
   const auto fits = [](const std::vector<KeyAccess>& first, Result result,
                        const std::vector<KeyAccess>& second) {
     bool judged = false;
-    return not_serializable({{at(0), at(9), first, result}, {at(0), at(9), second, Result::done}},
-                            &judged)
-               .empty() &&
-           judged;
+    const auto faults = not_serializable(
+        {{at(0), at(9), first, result}, {at(0), at(9), second, Result::done}}, &judged);
+    return faults.empty() && judged;
   };
   const Version one{1, 1};
   for (const Result result : {Result::done, Result::unknown}) {
