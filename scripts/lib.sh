@@ -42,6 +42,11 @@ print_help() {
   sed -n '2,/^[^#]/ { s/^# \{0,1\}//p }' "$0"
 }
 
+# Prints the option with which clang uses the standard library of kv's compiler, rather than the system's.
+gcc_for_clang() {
+  printf '%s\n' "--gcc-install-dir=$(dirname "$("${CXX:-c++}" -print-libgcc-file-name)")"
+}
+
 # locate_program VARIABLE NAME: sets the variable to the program's path, or fails. It looks in $KV_BIN, then in
 # the build directory or the installation, and then in PATH.
 locate_program() {

@@ -312,6 +312,8 @@ TEST_F(SpareReplicaTest, ItsCopiesWaitForAMomentAndThenStandInForASilentReplica)
   give(kNode, msg::MintDurable{put_and_mint()});
   EXPECT_EQ(merges.size(), 2U);
   EXPECT_EQ(receiver, transport.connect("sim://kv-node2"));
+  tick_after({});
+  ASSERT_EQ(merges.size(), 2U);
   ASSERT_LT(service->next_wake(), scheduler.now() + kWriteTime);
   scheduler.run_until(service->next_wake());
   tick_after({});
