@@ -33,8 +33,8 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   if (ask.verb == "other-cluster") return on_other_cluster(from, ask.arguments, now);
   const Verb* verb = find_verb(kVerbs, ask.verb);
   if (verb == nullptr) return outbox_.add(from, unknown_verb("kv-gossip", ask));
-  Result<Report> report = verb->handler(*this, now);
-  outbox_.add(from, report ? msg::Told{ask.id, Answer::ok, "", std::move(*report)}
+  const Result<Report> report = verb->handler(*this, now);
+  outbox_.add(from, report ? msg::Told{ask.id, Answer::ok, "", *report}
                            : msg::Told{ask.id, verb->on_error, report.error().what, {}});
 }
 

@@ -1,6 +1,7 @@
 #include "libkv/recover/recovery_plan.h"
 
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "libkv/base/planted.h"
@@ -175,14 +176,15 @@ std::vector<std::string> losses_without(const ClusterMap& map, const std::set<Me
         ++latest_writes;
       }
     }
-    const std::string of = " of " + std::to_string(map.partitions()) + " partitions";
-    const std::string name = "keyspace " + keyspace.name + ": ";
     if (all_keys > 0)
-      losses.push_back(name + "all keys in " + std::to_string(all_keys) + of + " are lost");
+      losses.push_back(std::format("keyspace {}: all keys in {} of {} partitions are lost",
+                                   keyspace.name, all_keys, map.partitions()));
     if (latest_writes > 0)
-      losses.push_back(name + "in " + std::to_string(latest_writes) + of +
-                       ", writes that had not reached a survivor are lost, so keys may be missing, "
-                       "have old values, or return after a delete");
+      losses.push_back(
+          std::format("keyspace {}: in {} of {} partitions, writes that had not reached a survivor "
+                      "are lost, so keys may be missing, "
+                      "have old values, or return after a delete",
+                      keyspace.name, latest_writes, map.partitions()));
   }
   return losses;
 }

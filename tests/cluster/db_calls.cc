@@ -47,6 +47,7 @@ struct Arguments {
 
 Status run_hook(const Arguments& arguments) {
   const auto command = arguments.text("during");
+  // NOLINTNEXTLINE(bugprone-command-processor): the test passes a shell command.
   if (!command || std::system(command->c_str()) == 0) return {};
   return fail(ErrorKind::conflict, "the callback gave up");
 }
@@ -174,6 +175,7 @@ struct LastCall {
 
   ~LastCall() {
     if (!db) return;
+    // NOLINTNEXTLINE(bugprone-command-processor): the test passes a shell command.
     if (std::system(arguments.options["at_exit"].c_str()) != 0 || !call(*db, arguments))
       std::_Exit(1);
   }

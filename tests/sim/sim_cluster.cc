@@ -452,7 +452,7 @@ WantedKeyspace SimCluster::local_keyspace(const std::string& name) const {
   WantedKeyspace keyspace{.name = name, .r = kLocal, .w = kLocal};
   for (unsigned centre = 0; centre < options_.centres; ++centre) {
     uint8_t copies = 0;
-    for (MemberNumber member = 1; member <= options_.members; ++member)
+    for (MemberNumber member = 1; member <= static_cast<MemberNumber>(options_.members); ++member)
       if (centre_of(member) == centre && copies < 3) ++copies;
     if (copies > 0) keyspace.counts.push_back({centre_name(centre), copies});
   }
