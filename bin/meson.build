@@ -16,8 +16,16 @@ endif
 
 # A sanitizer's runtime is a shared library.
 is_static = get_option('b_sanitize') == 'none' and has_static_libraries
+# A libstdc++ that was built for an older C library, such as conda-forge's, has only weak references to these
+# functions. A static program would lack them, and fail when it starts a thread.
+static_args = ['-static']
+foreach name : ['create', 'join', 'detach', 'once', 'key_create', 'key_delete', 'getspecific', 'setspecific',
+                'mutex_lock', 'mutex_unlock', 'rwlock_rdlock', 'rwlock_wrlock', 'rwlock_unlock',
+                'cond_wait', 'cond_signal', 'cond_broadcast', 'cond_destroy']
+  static_args += '-Wl,--undefined=pthread_' + name
+endforeach
 foreach group : [
-    ['clients', clients, [libkv_plumbing_dep], is_static ? ['-static'] : [], [libkv_rooms['command']]],
+    ['clients', clients, [libkv_plumbing_dep], is_static ? static_args : [], [libkv_rooms['command']]],
     ['file_tools', file_tools, [libkv_plumbing_dep, engine_libraries], [],
      [libkv_rooms['inspect'], libkv_rooms['recover']]]]
   # The files of a group include the same headers, so they are compiled as one unit, in which each main() is
