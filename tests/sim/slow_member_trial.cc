@@ -85,7 +85,7 @@ class CheckingWriter final : public SimApplication {
 class SlowMemberTrial {
  public:
   SlowMemberTrial(SimCluster& cluster, uint64_t seed)
-      : cluster_(cluster), random_(seed), member_(any_member()) {}
+      : cluster_(cluster), random_(seed), member_(minting_member()) {}
 
   void run() {
     for (const auto& member : cluster_.members())
@@ -116,6 +116,19 @@ class SlowMemberTrial {
 
  private:
   SimMember& any_member() { return *cluster_.members()[random_.below(cluster_.members().size())]; }
+
+  /// With few partitions, some members mint nothing, and no put would have to skip them.
+  SimMember& minting_member() {
+    const MapPointer map = cluster_.newest_map_sent();
+    const auto mints = [&map](const SimMember& member) {
+      return std::ranges::any_of(map->placements[0].table, [&](const PartitionRow& row) {
+        return row.slots[0].owner == member.number();
+      });
+    };
+    SimMember* member = &any_member();
+    while (!mints(*member)) member = &any_member();
+    return *member;
+  }
 
   MemberNumber healthy_member() {
     const size_t count = cluster_.members().size();
