@@ -434,11 +434,13 @@ TEST(Router, ABatchIsSpreadAsSoonAsAnotherCoordinatorReportsSpareTime) {
   RoutedClient client(routed_map(3));
   client.waiting = 60;
   client.load();
-  const MemberNumber favourite = client.run(request_for<msg::ClientGet>(0));
   client.alter = [](msg::Routes& routes) { routes.is_saturated = true; };
   client.waiting = 0;
-  client.load(600, 10ms);
+  client.load(1500, 10ms);
   client.waiting = 60;
+  const Shares before = client.load(20);
+  ASSERT_EQ(before.size(), 1U);
+  const MemberNumber favourite = before.begin()->first;
   client.alter = [&](msg::Routes& routes) { routes.is_saturated = routes.member == favourite; };
   client.load(1000, 1ms);
   EXPECT_EQ(client.load(150).size(), 3U);
