@@ -18,7 +18,7 @@ and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* ove
 *Load.* A light client keeps two connections, and prefers its own host. A heavy one spreads its requests over up to 128 members.
 Behind a tunnel or firewall it keeps to those that it can reach. While a put is in flight, later requests for its key follow it. For a
 second after an ap put, so do the key's puts and its gets with their own R, unless that coordinator is slow or fails. To fill frames, a
-busy client may delay a request by 10 ms, and a busy coordinator a copy that no quorum needs.
+busy client may delay a request by 10 ms.
 
 *Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
 recovery. ap puts skip it while two coordinators find it ten times slower than the others, and slower than 20 ms. That lasts at

@@ -49,7 +49,6 @@ constexpr Thresholds kDefaultThresholds = {
     // kv-coordinator.
     .large_record_bytes = 2U << 20,
     .group_requests = 64,
-    .spare_delay_requests = 4,
     .scan_page_bytes = limits::scan_page_bytes_max,
     .scan_examined_keys = 10 * limits::scan_page_records_default,
     .lead_value_bytes_max = 4096,

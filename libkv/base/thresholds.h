@@ -94,9 +94,6 @@ struct Thresholds {
   size_t large_record_bytes;
   /// The gets or puts that share a plan (coordinator/plan/request_group.h).
   size_t group_requests;
-  /// With this many writes unanswered, the messages for spare replicas wait for further ones
-  /// (coordinator/plan/spare_replica.h).
-  size_t spare_delay_requests;
   /// A page of a scan, or of hints, ends at this size.
   size_t scan_page_bytes;
   /// A page also ends after this many keys, even if all were deleted.

@@ -319,7 +319,7 @@ void CoordinatorService::serve_transactions() {
 void CoordinatorService::perform_in_group(uint64_t number, const GroupOrigin& origin, Instant now) {
   CoordinatorActions& actions = group_actions_;
   std::vector<msg::RequestId> not_sent;
-  nodes_.send(actions.to_nodes, put_groups_.unanswered() + cp_.open(), now, &not_sent);
+  nodes_.send(actions.to_nodes, now, &not_sent);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   if (actions.reply) {
     requests_.note_latency(*actions.reply, now - origin.begun);
@@ -442,7 +442,7 @@ CoordinatorActions CoordinatorService::no_actions() {
 void CoordinatorService::perform(uint64_t number, Operation& operation, CoordinatorActions& actions,
                                  Instant now) {
   std::vector<msg::RequestId> not_sent;
-  nodes_.send(actions.to_nodes, put_groups_.unanswered() + cp_.open(), now, &not_sent);
+  nodes_.send(actions.to_nodes, now, &not_sent);
   if (traces_.any()) traces_.asked(number, actions.to_nodes, now);
   for (const MemberNote& note : actions.notes) routing_.note(note, now);
   actions.to_nodes.clear();
@@ -656,7 +656,7 @@ Instant CoordinatorService::next_wake() const {
   return std::min({watch_.next_wake(), wakes_.next(), put_groups_.next_wake(),
                    get_groups_.next_wake(), admin_.next_wake(), nodes_.clocks_due(),
                    cp_.next_wake(), transactions_.next_wake(), watchers_.next_wake(),
-                   routing_.next_wake(), admission_.next_wake(), outbox_.next_wake()});
+                   routing_.next_wake(), admission_.next_wake()});
 }
 
 /// A get that leaves its group asks further replicas. If those that it waits for are only busy,
@@ -727,7 +727,7 @@ void CoordinatorService::end_of_turn(Instant now) {
     serve_transactions();
     start_waiting();
   } while (transactions_.has_output());
-  outbox_.flush_due(now);
+  outbox_.flush();
   unsent_.end_of_turn(now);
   wakes_.drop_ended([this](uint64_t number) { return !operations_.contains(number); });
   put_groups_.end_of_turn();

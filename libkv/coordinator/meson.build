@@ -24,7 +24,6 @@ room_sources += files(
   'plan/quorum.cc',
   'plan/routing.cc',
   'plan/slow_verdict.cc',
-  'plan/spare_replica.cc',
   'put/put_group.cc',
   'put/put_machine.cc',
   'put/put_messages.cc',

@@ -3,7 +3,6 @@
 #include <type_traits>
 
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 
 namespace kv {
 
@@ -71,14 +70,12 @@ bool NodeLinks::may_add_to_backlog(MemberNumber member, Instant now) {
   return true;
 }
 
-void NodeLinks::send(const std::vector<ToNode>& requests, size_t clients_waiting, Instant now,
+void NodeLinks::send(const std::vector<ToNode>& requests, Instant now,
                      std::vector<msg::RequestId>* not_sent) {
-  const bool is_busy = clients_waiting >= thresholds.spare_delay_requests;
   for (const ToNode& request : requests) {
     const Addressee to = watch_.node(request.to);
     const bool is_dead = watch_.map()->is_dead(request.to) && !KV_PLANTED(count_the_dead);
     const PeerId peer = is_dead ? PeerId::none : to.peer;
-    const Instant send_by = is_busy && request.is_spare ? now + routing_.spare_delay() : Instant();
     std::visit(
         [&](const auto& message) {
           // A search cannot do without a certain member: its question waits for the connection,
@@ -98,7 +95,7 @@ void NodeLinks::send(const std::vector<ToNode>& requests, size_t clients_waiting
             if constexpr (std::is_same_v<decltype(message), const msg::Read&>)
               routing_.on_read_sent(request.to, message.id, now);
           }
-          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message, send_by);
+          if (peer != PeerId::none && (kWaits || !is_lost)) outbox_.add(to, message);
         },
         request.message);
   }

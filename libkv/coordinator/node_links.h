@@ -21,9 +21,8 @@ class NodeLinks {
   NodeLinks(Transport& transport, MapWatch& watch, Outbox& outbox, Routing& routing)
       : transport_(transport), watch_(watch), outbox_(outbox), routing_(routing) {}
 
-  /// Adds the ids of the requests that cannot be sent to `not_sent`. `clients_waiting` decides
-  /// whether those for spare replicas may wait. REQUIRES: there is a map.
-  void send(const std::vector<ToNode>& requests, size_t clients_waiting, Instant now,
+  /// Adds the ids of the requests that cannot be sent to `not_sent`. REQUIRES: there is a map.
+  void send(const std::vector<ToNode>& requests, Instant now,
             std::vector<msg::RequestId>* not_sent);
   /// Returns the member whose kv-node has sent the frame, or 0 if the sender is no kv-node.
   MemberNumber on_frame(PeerId from, Instant now);

@@ -1,7 +1,5 @@
 #include "libkv/service/outbox.h"
 
-#include <algorithm>
-
 #include "libkv/service/packing.h"
 
 namespace kv {
@@ -16,11 +14,10 @@ void Outbox::note_member(PeerId peer, MemberNumber member) {
   members_[peer] = member;
 }
 
-FrameBuilder& Outbox::builder_for(Addressee to, Instant send_by) {
-  const auto [entry, is_new] = gathered_.try_emplace(to);
-  if (is_new) order_.push_back(to);
-  entry->second.send_by = std::min(entry->second.send_by, send_by);
-  return entry->second.builder;
+FrameBuilder& Outbox::builder_for(Addressee to) {
+  FrameBuilder& builder = gathered_[to];
+  if (builder.empty()) order_.push_back(to);
+  return builder;
 }
 
 void Outbox::send(Addressee to, FrameBuilder& builder) {
@@ -46,22 +43,15 @@ void Outbox::note_capabilities(PeerId peer, uint64_t capabilities) {
   take_packed_.insert(static_cast<uint64_t>(peer));
 }
 
-void Outbox::flush_due(Instant now) {
-  next_wake_ = Instant::max();
-  auto kept = order_.begin();
+void Outbox::flush() {
+  // Sending may be to a peer twice where a batch was cut; then its builder is empty here.
   for (const Addressee to : order_) {
     const auto found = gathered_.find(to);
-    auto& [builder, send_by] = found->second;
-    // The builder is empty if its last message has filled a frame.
-    if (!builder.empty() && now < send_by) {
-      next_wake_ = std::min(next_wake_, send_by);
-      *kept++ = to;
-      continue;
-    }
-    if (!builder.empty()) send(to, builder);
+    if (found == gathered_.end()) continue;
+    if (!found->second.empty()) send(to, found->second);
     gathered_.erase(found);
   }
-  order_.erase(kept, order_.end());
+  order_.clear();
 }
 
 }  // namespace kv

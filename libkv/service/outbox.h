@@ -30,11 +30,11 @@ class Outbox {
   void note_member(PeerId peer, MemberNumber member);
 
   /// Adds a message for a peer; PeerId::none drops it. A batch beyond thresholds.frame_bytes
-  /// is sent at once. flush_due() may keep the message until `send_by`, to fill its frame.
+  /// is sent at once.
   template <typename M>
-  void add(Addressee to, const M& message, Instant send_by = {}) {
+  void add(Addressee to, const M& message) {
     if (to.peer == PeerId::none) return;
-    FrameBuilder& builder = builder_for(to, send_by);
+    FrameBuilder& builder = builder_for(to);
     builder.add(message);
     if (builder.bytes() >= thresholds.frame_bytes ||
         builder.count() + 1 >= limits::frame_messages_max)  // One more for the envelope.
@@ -45,11 +45,7 @@ class Outbox {
   void note_capabilities(PeerId peer, uint64_t capabilities);
 
   /// Sends what was gathered, in the order in which peers were first addressed.
-  void flush() { flush_due(Instant::max()); }
-  /// The same, but keeps the frames whose messages may all wait beyond `now`.
-  void flush_due(Instant now);
-  /// Returns when the first frame that flush_due() has kept is due.
-  Instant next_wake() const { return next_wake_; }
+  void flush();
 
   uint64_t frames_sent() const { return frames_sent_; }
   uint64_t frames_dropped() const { return frames_dropped_; }
@@ -59,22 +55,16 @@ class Outbox {
     size_t operator()(const Addressee& to) const { return static_cast<size_t>(to.peer); }
   };
 
-  struct Gathered {
-    FrameBuilder builder;
-    Instant send_by = Instant::max();
-  };
-
-  FrameBuilder& builder_for(Addressee to, Instant send_by);
+  FrameBuilder& builder_for(Addressee to);
   void send(Addressee to, FrameBuilder& builder);
 
   Transport& transport_;
   FrameHead head_;
   MemberNumber self_ = 0;
   std::vector<Addressee> order_;  ///< Peers with something gathered: the order of sending.
-  std::unordered_map<Addressee, Gathered, Hash> gathered_;  ///< Never iterated.
-  std::unordered_map<PeerId, MemberNumber> members_;        ///< Never iterated.
+  std::unordered_map<Addressee, FrameBuilder, Hash> gathered_;  ///< Never iterated.
+  std::unordered_map<PeerId, MemberNumber> members_;            ///< Never iterated.
   std::unordered_set<uint64_t> take_packed_;
-  Instant next_wake_ = Instant::max();
   uint64_t frames_sent_ = 0;
   uint64_t frames_dropped_ = 0;
 };

@@ -49,7 +49,6 @@ inline constexpr std::array kThresholdRanges = {
     KV_THRESHOLD(packed_frame_bytes_min, 16, 256),
     KV_THRESHOLD(large_record_bytes, 64, 4096),
     KV_THRESHOLD(group_requests, 1, 4),
-    KV_THRESHOLD(spare_delay_requests, 0, 2),
     KV_THRESHOLD(scan_page_bytes, 64, 4096),
     KV_THRESHOLD(scan_examined_keys, 1, 16),
     KV_THRESHOLD(lead_value_bytes_max, 1, 64),

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
-#include "libkv/coordinator/plan/spare_replica.h"
 
 namespace kv {
 
@@ -17,9 +16,6 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
   asked_ = step.now();
   wait_.begin_wait(step.at);
   Duration patience{};
-  const bool has_spare =
-      question.verb != msg::RegisterVerb::read && quorum_.needed < quorum_.count(quorum_.slots);
-  const MemberNumber spare = has_spare ? spare_replica(plan) : 0;
   for (const Slot& slot : plan.list.slots) {
     slots_.push_back(members_of(slot));
     for (const MemberNumber member : slots_.back()) {
@@ -35,7 +31,6 @@ Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const St
                         false,
                         {}});
       step.send(member, question);
-      step.out.to_nodes.back().is_spare = member == spare;
     }
   }
   return std::max<Duration>(patience, 100ms) + patience_for(question.record.value_bytes());

@@ -51,7 +51,6 @@ struct ToNode {
   ToNode(MemberNumber member, std::in_place_type_t<M> type) : to(member), message(type) {}
 
   MemberNumber to = 0;
-  bool is_spare = false;  ///< See spare_replica().
   std::variant<msg::Mint, msg::Merge, msg::Read, msg::ScanPage, msg::Owe, msg::FindPut,
                msg::RegisterStep>
       message;

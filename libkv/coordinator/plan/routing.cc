@@ -274,14 +274,7 @@ Routing::Pace Routing::pace_of(const Opinion& opinion) const {
       std::clamp(percentile(opinion.answers, 95), settings_.hedge_min, settings_.hedge_max);
   pace.patience = patience(opinion.answers);
   pace.durable_patience = patience(opinion.durable_answers);
-  pace.spare_delay =
-      std::min(opinion.durable_answers.percentile(50, {}) / 2, settings_.spare_delay_max);
   return pace;
-}
-
-Duration Routing::spare_delay() const {
-  const auto found = opinions_.find(own_member_);
-  return found == opinions_.end() ? Duration::zero() : found->second.pace.spare_delay;
 }
 
 Duration Routing::silence_of(MemberNumber member, Instant now) const {

@@ -65,7 +65,6 @@ struct RoutingSettings {
   Duration patience_not_up = 200ms;
   /// How long an answer makes a member up that the view says is not.
   Duration heard_for = 2s;
-  Duration spare_delay_max = 10ms;
   Duration lag_kept = 2s;  ///< See Candidate::lag.
   /// A clock that was told longer ago is asked for again.
   Duration clock_age_max = 10s;
@@ -162,10 +161,6 @@ class Routing {
   /// Not up if the member is unknown.
   Candidate candidate(MemberNumber member, Instant now) const;
 
-  /// Returns how long a message for a spare replica may wait (spare_replica.h). That is half the
-  /// time of a write at the own kv-node, whose messages never wait.
-  Duration spare_delay() const;
-
   Duration patience() const { return settings_.patience; }
   /// Returns how long the member has been silent, or Duration::max() if it is given up for another
   /// reason.
@@ -180,7 +175,6 @@ class Routing {
     Duration hedge_after{};
     Duration patience{};
     Duration durable_patience{};
-    Duration spare_delay{};
   };
   struct Opinion {
     bool up = false;  ///< By the view.

@@ -5,7 +5,6 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
-#include "libkv/coordinator/plan/spare_replica.h"
 #include "libkv/coordinator/put/put_messages.h"
 
 namespace kv {
@@ -39,16 +38,6 @@ PutGroup::PutGroup(const Settings& settings, GroupTerms terms, std::vector<Entry
   owed_ = layout.owed();
   quorum_ = layout.quorum();
   needed_ = static_cast<uint8_t>(rule->needed());
-  choose_spare();
-}
-
-void PutGroup::choose_spare() {
-  const MemberNumber spare = spare_replica(terms_.plan, site_.member);
-  if (spare == 0) return;
-  WriteQuorum others = quorum_;
-  for (const Copy& copy : copies_)
-    if (!copy.hint && copy.member != spare) others.acknowledge(copy.member);
-  if (others.met()) spare_ = spare;
 }
 
 /// Lists the copies in the order of PutSpread. False if one answer could settle two of them.
@@ -121,7 +110,6 @@ void PutGroup::send_merges(Entry& put, msg::RequestId base, CoordinatorActions* 
     patience = std::min(patience, copy_patience(plan.candidate(copy.member), put.record));
     if (i == 0) continue;
     msg::Merge& merge = actions->add<msg::Merge>(copy.member);
-    actions->to_nodes.back().is_spare = copy.member == spare_;
     merge.id = base + i;
     merge.epoch = plan.epoch();
     merge.time_left = left + settings_.grace;

@@ -70,7 +70,6 @@ class PutGroup {
   };
 
   bool lay_out(const PutLayout& layout);
-  void choose_spare();
   Instant deadline(const Entry& put) const;
   void send_merges(Entry& put, msg::RequestId base, CoordinatorActions* actions);
   bool take_durable(Entry& put, size_t copy, bool is_provisional, const Moment& at,
@@ -85,7 +84,6 @@ class PutGroup {
   msg::Members owed_;
   WriteQuorum quorum_;  ///< Before any answer.
   uint8_t needed_ = 0;
-  MemberNumber spare_ = 0;  ///< See spare_replica.h.
   bool strict_ = terms_.strict || terms_.plan.keyspace->strict;
   std::vector<Entry> entries_;
 };
