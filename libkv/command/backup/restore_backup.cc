@@ -18,14 +18,6 @@ namespace kv {
 
 namespace {
 
-Result<bool> has_no_keys(Session& session) {
-  auto request = session.request<msg::ClientScan>();
-  request.keys_only = request.strict = request.everywhere = true;
-  request.coverage = msg::Coverage::incomplete;
-  KV_ASSIGN(const auto page, KeyScan(session, {}, request, 1).next());
-  return page.empty();
-}
-
 Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup& backup,
                                                  const ClusterMap& present,
                                                  const std::optional<std::string>& only,

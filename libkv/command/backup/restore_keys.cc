@@ -10,6 +10,7 @@
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/keyspaces.h"
+#include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/settled_keys.h"
 #include "libkv/command/bulk/window.h"
@@ -373,6 +374,14 @@ class Restore {
 
 }  // namespace
 
+Result<bool> has_no_keys(Session& session) {
+  auto request = session.request<msg::ClientScan>();
+  request.keys_only = request.strict = request.everywhere = true;
+  request.coverage = msg::Coverage::incomplete;
+  KV_ASSIGN(const auto page, KeyScan(session, {}, request, 1).next());
+  return page.empty();
+}
+
 Status drop_expired(Session& session, DumpedKey* key) {
   const auto expires = [](const DumpedSibling& sibling) { return sibling.expiry.has_value(); };
   if (std::ranges::none_of(key->siblings, expires)) return {};
@@ -390,7 +399,9 @@ ExitCode restore_keys(Session& session, KeySource& keys, const RestoreOptions& o
 
 ExitCode restore_dump(Session& session, DescriptorSource& dump, const RestoreOptions& options,
                       const Messages& messages) {
-  return Restore(session, options, messages).run(dump);
+  RestoreOptions own = options;
+  own.is_into_empty = !options.keep_existing && has_no_keys(session).value_or(false);
+  return Restore(session, own, messages).run(dump);
 }
 
 }  // namespace kv

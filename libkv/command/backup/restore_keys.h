@@ -43,6 +43,9 @@ struct RestoreOptions {
   bool is_range() const { return prefix || exact || !keys.empty(); }  ///< See restore_range.h.
 };
 
+/// Returns true if no replica that answers has a key of the session's keyspace.
+Result<bool> has_no_keys(Session& session);
+
 inline const char* incomplete_restore_text(ExitCode code) {
   return code == ExitCode::denied
              ? "the restore is incomplete: if a size limit has refused keys, raise it with "
