@@ -30,7 +30,11 @@ class SharedBytes {
   SharedBytes(std::shared_ptr<const void> owner, BytesView view)
       : owner_(std::move(owner)), view_(view) {}
 
-  static SharedBytes copy_of(BytesView view) { return SharedBytes(std::string(view)); }
+  static SharedBytes copy_of(BytesView view) {
+    auto copy = std::make_shared_for_overwrite<char[]>(view.size());
+    const BytesView copied(copy.get(), view.copy(copy.get(), view.size()));
+    return {std::move(copy), copied};
+  }
 
   BytesView view() const { return view_; }
   const char* data() const { return view_.data(); }

@@ -1,5 +1,8 @@
 #include "libkv/coordinator/register_desk.h"
 
+#include <utility>
+
+#include "libkv/base/assert.h"
 #include "libkv/base/thresholds.h"
 
 namespace kv {
@@ -15,29 +18,47 @@ size_t bytes_of(const std::string& name, const RegisterLead& lead) {
 }
 }  // namespace
 
+std::string RegisterDesk::name_of(KeyspaceId keyspace, BytesView key) {
+  std::string name;
+  name.reserve(sizeof keyspace + key.size());
+  name.append(reinterpret_cast<const char*>(&keyspace), sizeof keyspace).append(key);
+  return name;
+}
+
 std::optional<RegisterLead> RegisterDesk::begun(const std::string& name, uint64_t operation) {
-  running_[name] = operation;
   const auto place = places_.find(name);
-  if (place == places_.end()) return std::nullopt;
-  RegisterLead lead = std::move(place->second->second);
-  bytes_ -= bytes_of(name, lead);
-  leads_.erase(place->second);
-  places_.erase(place);
-  return lead;
+  if (place == places_.end()) {
+    running_.push_front({name, operation});
+    places_.emplace(running_.front().name, running_.begin());
+    return std::nullopt;
+  }
+  Entry& entry = *place->second;
+  KV_ASSERT(entry.lead.has_value());
+  bytes_ -= bytes_of(name, *entry.lead);
+  running_.splice(running_.begin(), leads_, place->second);
+  entry.operation = operation;
+  return std::exchange(entry.lead, std::nullopt);
 }
 
 void RegisterDesk::ended(const std::string& name, std::optional<RegisterLead> lead) {
-  running_.erase(name);
-  if (!lead || lead->record.value_bytes() > thresholds.lead_value_bytes_max) return;
+  const auto place = places_.find(name);
+  KV_ASSERT(place != places_.end());
+  const Entries::iterator entry = place->second;
+  if (!lead || lead->record.value_bytes() > thresholds.lead_value_bytes_max) {
+    places_.erase(place);
+    running_.erase(entry);
+    return;
+  }
   // A value may be a small part of a large message, which would be kept with it.
   for (Sibling& sibling : lead->record.siblings)
     sibling.value = SharedBytes::copy_of(sibling.value.view());
-  leads_.emplace_front(name, std::move(*lead));
-  places_[name] = leads_.begin();
-  bytes_ += bytes_of(name, leads_.front().second);
+  bytes_ += bytes_of(name, *lead);
+  entry->operation = 0;
+  entry->lead = std::move(lead);
+  leads_.splice(leads_.begin(), running_, entry);
   while (bytes_ > thresholds.leads_bytes_max) {
-    bytes_ -= bytes_of(leads_.back().first, leads_.back().second);
-    places_.erase(leads_.back().first);
+    bytes_ -= bytes_of(leads_.back().name, *leads_.back().lead);
+    places_.erase(leads_.back().name);
     leads_.pop_back();
   }
 }

@@ -7,8 +7,8 @@
 #include <list>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
-#include <utility>
 
 #include "libkv/coordinator/cp/register_machine.h"
 
@@ -16,26 +16,32 @@ namespace kv {
 
 class RegisterDesk {
  public:
-  static std::string name_of(KeyspaceId keyspace, BytesView key) {
-    return std::to_string(keyspace) + '/' + std::string(key);
-  }
+  static std::string name_of(KeyspaceId keyspace, BytesView key);
 
   /// 0: none does.
   uint64_t running(const std::string& name) const {
-    const auto found = running_.find(name);
-    return found == running_.end() ? 0 : found->second;
+    const auto found = places_.find(name);
+    return found == places_.end() ? 0 : found->second->operation;
   }
   /// Takes the lead that was kept, if any.
   std::optional<RegisterLead> begun(const std::string& name, uint64_t operation);
+  /// REQUIRES: begun() was called for the name.
   void ended(const std::string& name, std::optional<RegisterLead> lead);
 
  private:
-  using Lead = std::pair<std::string, RegisterLead>;
+  /// A key has either an operation or a lead. Its entry moves between the two lists, so a key that
+  /// is written again allocates nothing here.
+  struct Entry {
+    std::string name;
+    uint64_t operation = 0;
+    std::optional<RegisterLead> lead = {};
+  };
+  using Entries = std::list<Entry>;
 
-  std::unordered_map<std::string, uint64_t> running_;
-  std::list<Lead> leads_;  ///< The most recent first.
-  size_t bytes_ = 0;       ///< Of these.
-  std::unordered_map<std::string, std::list<Lead>::iterator> places_;
+  Entries running_;
+  Entries leads_;                                                   ///< The most recent first.
+  size_t bytes_ = 0;                                                ///< Of these.
+  std::unordered_map<std::string_view, Entries::iterator> places_;  ///< By the entries' names.
 };
 
 }  // namespace kv

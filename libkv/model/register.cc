@@ -21,8 +21,9 @@ constexpr uint64_t kExpiryMark = uint64_t{1} << 63;
 std::vector<CausalContext::PutEntry> versions_of(const Record& record, Round round) {
   if (record.siblings.empty())
     return {{Version{0, KV_PLANTED(nothing_is_one_version) ? 0 : round}, 1u << kPlaceBits}};
-  std::vector<CausalContext::PutEntry> versions(record.context.puts().begin(),
-                                                record.context.puts().end());
+  std::vector<CausalContext::PutEntry> versions;
+  versions.reserve(record.context.puts().size() + 1);
+  versions.append_range(record.context.puts());
   std::sort(versions.begin(), versions.end(),
             [](const auto& a, const auto& b) { return a.attempt < b.attempt; });
   return versions;
@@ -31,7 +32,8 @@ std::vector<CausalContext::PutEntry> versions_of(const Record& record, Round rou
 }  // namespace
 
 Version version_of(const Record& record, Round round) {
-  return versions_of(record, round).back().put;
+  if (record.siblings.empty()) return versions_of(record, round).back().put;
+  return std::ranges::max(record.context.puts(), {}, &CausalContext::PutEntry::attempt).put;
 }
 
 bool has_had(const Record& record, Round round, const Version& version) {

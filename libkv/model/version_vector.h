@@ -65,9 +65,9 @@ class CausalContext {
     friend bool operator==(const PutEntry&, const PutEntry&) = default;
   };
 
-  /// Few replicas mint for one key, and few puts are tried twice.
+  /// Few replicas mint for one key. A linearizable record has the puts of its last four rounds.
   using ActorEntries = InlineVector<ActorEntry, 3>;
-  using PutEntries = InlineVector<PutEntry, 1>;
+  using PutEntries = InlineVector<PutEntry, 4>;
 
   bool covers(const Dot& dot) const { return counter_of(dot.actor) >= dot.counter; }
   bool covers(const PutId& put, Attempt attempt) const { return attempt_of(put) >= attempt; }

@@ -407,7 +407,11 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       (decides_locks || held.intent || locks_) && !adds_value && (!has_room || has_met_full_disk_);
   round_ = round;
   parent_ = parent_ballot(held, round);
-  record_ = draft.has_changed() ? draft.record() : held;
+  if (draft.has_changed()) {
+    record_ = draft.record();
+  } else {
+    record_ = held;
+  }
   if ((is_sure || KV_PLANTED(tell_without_accept)) && !draft.has_changed() && !was_in_doubt)
     return agreed(step);
   record_.kind = RecordKind::linearizable;
@@ -443,7 +447,7 @@ RegisterMachine::Outcome RegisterMachine::make(Asked& asked, const Record& held,
 
 void RegisterMachine::agreed(const Step& step) {
   if (phase_ == Phase::accepting) {
-    lead_ = RegisterLead{record_, round_, row().round};
+    lead_.emplace(record_, round_, row().round);
     send_copies(step);
   }
   const RegisterFacts facts = this->facts();

@@ -10,7 +10,6 @@ namespace kv {
 Duration SlotAnswers::ask(const Plan& plan, msg::RegisterStep question, const Step& step) {
   slots_.clear();
   parts_.clear();
-  slots_.reserve(plan.list.slots.size());
   parts_.reserve(plan.list.slots.size());
   quorum_ = register_quorum(plan.list.slots);
   asked_ = step.now();
@@ -42,7 +41,7 @@ const SlotAnswers::Part* SlotAnswers::part_of(MemberNumber member) const {
   return found == parts_.end() ? nullptr : &*found;
 }
 
-bool SlotAnswers::take(msg::RegisterTold told, const Step& step) {
+bool SlotAnswers::take(msg::RegisterTold&& told, const Step& step) {
   const auto part = std::find_if(parts_.begin(), parts_.end(), [&told](const Part& each) {
     return each.id == told.id && each.state == State::waiting;
   });

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "libkv/base/inline_vector.h"
 #include "libkv/coordinator/cp/register_request.h"
 #include "libkv/coordinator/plan/coordinator_actions.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
@@ -25,7 +26,7 @@ class SlotAnswers {
   Duration ask(const Plan& plan, msg::RegisterStep question, const Step& step);
 
   /// False: it is not awaited.
-  bool take(msg::RegisterTold told, const Step& step);
+  bool take(msg::RegisterTold&& told, const Step& step);
   bool not_sent(msg::RequestId id);
   /// Notes for Routing who has not answered in time.
   void give_up(const Step& step) const;
@@ -85,7 +86,7 @@ class SlotAnswers {
   template <typename Judge>
   QuorumRule::Slots slots_where(Judge&& judge) const;
 
-  std::vector<SlotMembers> slots_;
+  InlineVector<SlotMembers, 5> slots_;
   QuorumRule::Part quorum_;
   std::vector<Part> parts_;
   Instant asked_{};

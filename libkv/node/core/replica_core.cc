@@ -6,6 +6,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
+#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/token.h"
 #include "libkv/node/formats/key_layout.h"
@@ -88,18 +89,32 @@ void ReplicaCore::note_intent(const std::string& engine_key, const Record& befor
   if (const auto key = parse_record_key(engine_key)) ended_intents.add(key->keyspace, key->name);
 }
 
+WriteBatch& ReplicaCore::batch_for(size_t value_bytes, WriteBatch* large) {
+  if (value_bytes > thresholds.reused_batch_bytes_max) return *large;
+  reused_batch.clear();
+  return reused_batch;
+}
+
+size_t ReplicaCore::put_record(const std::string& engine_key, const StoredRecord& stored,
+                               WriteBatch* batch) {
+  encode_stored_record(stored, encoder);
+  batch->put(engine_key, encoder.written());
+  const size_t bytes = encoder.written().size();
+  encoder.clear();
+  return bytes;
+}
+
 Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRecord& before,
                                    size_t before_bytes, const StoredRecord* after) {
   const std::optional<ParsedRecordKey> key = parse_record_key(engine_key);
   if (!key) return fail(ErrorKind::corrupt, "malformed storage key of a record");
-  WriteBatch batch;
+  WriteBatch large;
+  WriteBatch& batch = batch_for(after != nullptr ? after->record.value_bytes() : 0, &large);
   std::optional<Hash128> digest;
   TalliedRecord tallied;
   if (after != nullptr) {
-    const std::string encoded = encode_stored_record(*after);
-    batch.put(engine_key, encoded);
+    tallied = {after->record, engine_key.size() + put_record(engine_key, *after, &batch)};
     digest = digest_of(after->record);
-    tallied = {after->record, engine_key.size() + encoded.size()};
   } else {
     batch.remove(engine_key);
   }

@@ -12,6 +12,7 @@
 #include "libkv/base/planted.h"
 #include "libkv/base/random.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/codec/msgpack_writer.h"
 #include "libkv/node/core/client_load.h"
 #include "libkv/node/core/incarnation.h"
 #include "libkv/node/core/key_turns.h"
@@ -116,6 +117,11 @@ struct ReplicaCore {
     changes.switch_off();
     ended_intents.switch_off();
   }
+  /// Returns an empty batch for one write, which must be applied before the next call. A small
+  /// value gets a batch whose memory is reused, and any other gets `large`.
+  WriteBatch& batch_for(size_t value_bytes, WriteBatch* large);
+  /// Adds the record to the batch, and returns its encoded size.
+  size_t put_record(const std::string& engine_key, const StoredRecord& stored, WriteBatch* batch);
   /// Replaces a record of own data, or removes it if `after` is null, and updates the leaves, the
   /// tally and `intents`. `before_bytes` is the size of the value that `before` was decoded from.
   /// REQUIRES: it is the key's turn. Errors: the engine's.
@@ -154,6 +160,8 @@ struct ReplicaCore {
   const uint64_t run;   ///< The number of this process's run; not 0.
   const Instant began;  ///< When the run began.
 
+  MsgpackWriter encoder;    ///< For put_record().
+  WriteBatch reused_batch;  ///< For batch_for().
   Random random;
   Incarnation incarnation;
   KeyTurns turns;

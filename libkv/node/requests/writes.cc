@@ -442,10 +442,8 @@ void Writes::run_take_over(const Place& place, const Record& incoming, const Res
 Result<Writes::Written> Writes::write(const Place& place, const Held& before,
                                       const StoredHint& after, const msg::Members& owed) {
   const bool is_hint = place.space == Space::hint;
-  WriteBatch large;  // Its room is not kept.
-  WriteBatch& batch =
-      after.stored.record.value_bytes() <= thresholds.reused_batch_bytes_max ? batch_ : large;
-  batch.clear();
+  WriteBatch large;
+  WriteBatch& batch = core_.batch_for(after.stored.record.value_bytes(), &large);
   size_t stored_bytes = 0;
   if (is_hint) {
     const std::string bytes = encode_stored_hint(after);
@@ -453,10 +451,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
     KV_TRY(check_hint_budget(place, before, after, stored_bytes));
     batch.put(place.engine_key, bytes);
   } else {
-    encode_stored_record(after.stored, encoded_);
-    batch.put(place.engine_key, encoded_.written());
-    stored_bytes = encoded_.written().size();
-    encoded_.clear();
+    stored_bytes = core_.put_record(place.engine_key, after.stored, &batch);
   }
   incur(place.partition, owed, &batch);
   const Hash128 digest = digest_of(after.stored.record);

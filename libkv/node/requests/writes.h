@@ -129,9 +129,6 @@ class Writes {
   Instant next_sibling_warning_{};
   const WaitingRequests waiting_;  // For room, or for their key.
   std::deque<Acknowledgement> unsent_;
-  // Both keep their room for the next write.
-  MsgpackWriter encoded_;
-  WriteBatch batch_;
 };
 
 }  // namespace kv

@@ -143,11 +143,12 @@ Result<Sequence> LsmEngine::apply(const WriteBatch& batch, Durability durability
   Sequence sequence = log_.last_sequence();
   const Sequence last = log_.append(batch, durability);
   Memtable& active = *view_->active;
-  WriteBatch::for_each(batch.encoded(), [&](const WriteBatch::Operation& operation) {
+  const auto add = [&](const WriteBatch::Operation& operation) {
     active.add({operation.key, ++sequence, operation.is_put ? EntryKind::value : EntryKind::removal,
                 operation.value});
     if (!operation.is_put) ingestions_.note_removal(operation.key);
-  });
+  };
+  WriteBatch::for_each(batch.encoded(), std::cref(add));  // A reference needs no allocation.
   cache_->balance();
   counted_.bytes_written_user += batch.user_bytes();
   pace(batch.payload_bytes());
