@@ -109,7 +109,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 ; include resume
 
-	With *--from*, each keyspace uses _FILE.KEYSPACE.keys_, which is ignored if the keyspace is empty. Every failed key is retried.
+	The position is ignored if the keyspace is empty. With *--from*, each keyspace uses _FILE.KEYSPACE.keys_, and every failed key is retried.
 
 *--keep-position*
 	Keep the files of *--resume* when nothing is left to resume.

@@ -263,6 +263,22 @@ PYTHON
   assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
 }
 
+@test "--resume begins again if the keyspace has been emptied since" {
+  use_shared_cluster 3 --partitions 16
+  printf 'a\t1\nb\t2\n' | kv-put --tsv
+  kv-dump >whole 2>err
+  kv-restore --resume position --keep-position <whole
+  kv-keyspace empty "$KV_KEYSPACE" --yes
+  assert_exit 0 kv-restore --resume position <whole
+  grep -q 'read 2, restored 2 in' err
+  kv-dump 2>err | cmp - whole
+
+  kv-keyspace empty "$KV_KEYSPACE" --yes
+  echo 'not a position' >other
+  assert_exit 2 kv-restore --resume other <whole
+  assert_equal "$(<other)" 'not a position'
+}
+
 @test "--resume with --keep-existing completes the siblings of a key that was interrupted" {
   use_shared_cluster 3 --partitions 16
   put_siblings cart milk bread

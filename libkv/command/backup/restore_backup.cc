@@ -183,9 +183,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     own.is_into_empty = is_empty.value_or(false);
     if (own.resume) {
       *own.resume += "." + name + ".keys";
-      // What an earlier run has restored may have been dropped since.
-      KV_TRY(is_empty);
-      if (*is_empty) static_cast<void>(std::remove(own.resume->c_str()));
+      KV_TRY(is_empty);  // A position holds only if the keyspace has keys.
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     code = combine(code, restore_keys(session, *keys, own, messages));

@@ -136,7 +136,11 @@ class Restore {
     KV_ASSIGN(is_resumed_, files.exists(*options_.resume));
     KV_ASSIGN(resume_,
               ResumeFile::open(*options_.resume, session_.settings().keyspace, "kv-restore"));
-    return {};
+    if (!options_.is_into_empty || resume_->settled() == 0) return {};
+    // The keyspace has been emptied or dropped since the earlier run, so its keys are gone.
+    resume_.reset();
+    KV_TRY(ResumeFile::remove(*options_.resume));
+    return open_resume_file();
   }
 
   Status read_all(KeySource& reader) {
@@ -400,7 +404,11 @@ ExitCode restore_keys(Session& session, KeySource& keys, const RestoreOptions& o
 ExitCode restore_dump(Session& session, DescriptorSource& dump, const RestoreOptions& options,
                       const Messages& messages) {
   RestoreOptions own = options;
-  own.is_into_empty = !options.keep_existing && has_no_keys(session).value_or(false);
+  const Result<bool> is_empty = has_no_keys(session);
+  own.is_into_empty = is_empty.value_or(false);
+  // Without a position to doubt, the restore itself reports what is wrong.
+  if (!is_empty && options.resume && PosixFileSystem().exists(*options.resume).value_or(true))
+    return tell_failure(messages, is_empty.error());
   return Restore(session, own, messages).run(dump);
 }
 

@@ -38,7 +38,8 @@ struct RestoreOptions {
   bool keeps_position = false;
   Replicas w;
   bool strict = false;
-  bool is_into_empty = false;  ///< The keyspace had no key just before, so puts need no look first.
+  /// The keyspace had no key just before, so puts need no get first, and a saved position is void.
+  bool is_into_empty = false;
 
   bool is_range() const { return prefix || exact || !keys.empty(); }  ///< See restore_range.h.
 };
