@@ -112,7 +112,7 @@ struct Thresholds {
 
   // kv-node.
 
-  /// A larger value gets a write batch of its own.
+  /// The memory of a larger write batch is not reused.
   size_t reused_batch_bytes_max;
   /// The delayed writes that resume in one turn of the loop.
   size_t paced_writes_at_once;

@@ -65,9 +65,10 @@ class CausalContext {
     friend bool operator==(const PutEntry&, const PutEntry&) = default;
   };
 
-  /// Few replicas mint for one key. A linearizable record has the puts of its last four rounds.
+  /// Few replicas mint for one key. Room for the four puts of a linearizable record would save
+  /// allocations, but larger records make scans a tenth slower.
   using ActorEntries = InlineVector<ActorEntry, 3>;
-  using PutEntries = InlineVector<PutEntry, 4>;
+  using PutEntries = InlineVector<PutEntry, 1>;
 
   bool covers(const Dot& dot) const { return counter_of(dot.actor) >= dot.counter; }
   bool covers(const PutId& put, Attempt attempt) const { return attempt_of(put) >= attempt; }

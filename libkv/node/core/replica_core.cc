@@ -89,10 +89,14 @@ void ReplicaCore::note_intent(const std::string& engine_key, const Record& befor
   if (const auto key = parse_record_key(engine_key)) ended_intents.add(key->keyspace, key->name);
 }
 
-WriteBatch& ReplicaCore::batch_for(size_t value_bytes, WriteBatch* large) {
-  if (value_bytes > thresholds.reused_batch_bytes_max) return *large;
-  reused_batch.clear();
-  return reused_batch;
+WriteBatch ReplicaCore::take_batch() {
+  return std::exchange(reused_batch, {});
+}
+
+void ReplicaCore::keep_batch(WriteBatch batch) {
+  if (batch.payload_bytes() > thresholds.reused_batch_bytes_max) return;
+  batch.clear();
+  reused_batch = std::move(batch);
 }
 
 size_t ReplicaCore::put_record(const std::string& engine_key, const StoredRecord& stored,
@@ -108,8 +112,7 @@ Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRe
                                    size_t before_bytes, const StoredRecord* after) {
   const std::optional<ParsedRecordKey> key = parse_record_key(engine_key);
   if (!key) return fail(ErrorKind::corrupt, "malformed storage key of a record");
-  WriteBatch large;
-  WriteBatch& batch = batch_for(after != nullptr ? after->record.value_bytes() : 0, &large);
+  WriteBatch batch = take_batch();
   std::optional<Hash128> digest;
   TalliedRecord tallied;
   if (after != nullptr) {
@@ -123,6 +126,7 @@ Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRe
       before.record.is_empty() ? std::nullopt : std::optional(digest_of(before.record)), digest,
       &batch);
   KV_TRY(store.apply(batch));
+  keep_batch(std::move(batch));
   store.leaves.changed(leaf);
   partitions.tally.changed(key->partition, key->keyspace,
                            {before.record, engine_key.size() + before_bytes}, tallied);

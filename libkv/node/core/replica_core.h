@@ -117,9 +117,9 @@ struct ReplicaCore {
     changes.switch_off();
     ended_intents.switch_off();
   }
-  /// Returns an empty batch for one write, which must be applied before the next call. A small
-  /// value gets a batch whose memory is reused, and any other gets `large`.
-  WriteBatch& batch_for(size_t value_bytes, WriteBatch* large);
+  /// Returns an empty batch, with the memory of the last small one that keep_batch() was given.
+  WriteBatch take_batch();
+  void keep_batch(WriteBatch batch);
   /// Adds the record to the batch, and returns its encoded size.
   size_t put_record(const std::string& engine_key, const StoredRecord& stored, WriteBatch* batch);
   /// Replaces a record of own data, or removes it if `after` is null, and updates the leaves, the
@@ -161,7 +161,7 @@ struct ReplicaCore {
   const Instant began;  ///< When the run began.
 
   MsgpackWriter encoder;    ///< For put_record().
-  WriteBatch reused_batch;  ///< For batch_for().
+  WriteBatch reused_batch;  ///< For take_batch().
   Random random;
   Incarnation incarnation;
   KeyTurns turns;

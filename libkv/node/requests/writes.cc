@@ -442,8 +442,7 @@ void Writes::run_take_over(const Place& place, const Record& incoming, const Res
 Result<Writes::Written> Writes::write(const Place& place, const Held& before,
                                       const StoredHint& after, const msg::Members& owed) {
   const bool is_hint = place.space == Space::hint;
-  WriteBatch large;
-  WriteBatch& batch = core_.batch_for(after.stored.record.value_bytes(), &large);
+  WriteBatch batch = core_.take_batch();
   size_t stored_bytes = 0;
   if (is_hint) {
     const std::string bytes = encode_stored_hint(after);
@@ -457,6 +456,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
   const Hash128 digest = digest_of(after.stored.record);
   if (is_hint) {
     KV_ASSIGN(const Sequence sequence, core_.store.apply(batch));
+    core_.keep_batch(std::move(batch));
     note_dropped(place, before, after);
     core_.partitions.hint_tally.changed(place.partition, before.stored_bytes, stored_bytes);
     core_.partitions.hint_tally.note_expiry(strippable_at(after.stored.record));
@@ -465,6 +465,7 @@ Result<Writes::Written> Writes::write(const Place& place, const Held& before,
   const Leaves::Change leaf = core_.store.leaves.plan(place.partition, place.keyspace, place.token,
                                                       before.digest, digest, &batch);
   KV_ASSIGN(const Sequence sequence, core_.store.apply(batch));
+  core_.keep_batch(std::move(batch));
   note_dropped(place, before, after);
   const size_t key_bytes = place.engine_key.size();
   core_.partitions.tally.changed(place.partition, place.keyspace,
