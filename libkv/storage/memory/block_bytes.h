@@ -57,7 +57,7 @@ class BlockBytes {
   size_t memory_bytes() const { return taken_ == 0 ? 0 : BlockPool::piece_bytes(taken_); }
 
  private:
-  void swap(BlockBytes& other) {
+  void swap(BlockBytes& other) noexcept {
     std::swap(data_, other.data_);
     std::swap(size_, other.size_);
     std::swap(taken_, other.taken_);

@@ -29,7 +29,8 @@ class ChainedEntry {
   const ChainedEntry* older() const {
     if ((word_ & kHasOlder) == 0) return nullptr;
     const ChainedEntry* older;
-    std::memcpy(&older, reinterpret_cast<const char*>(this) - sizeof(older), sizeof(older));
+    std::memcpy(static_cast<void*>(&older), reinterpret_cast<const char*>(this) - sizeof(older),
+                sizeof(older));
     return older;
   }
   Entry entry() const {
