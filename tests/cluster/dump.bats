@@ -279,6 +279,23 @@ PYTHON
   assert_equal "$(<other)" 'not a position'
 }
 
+@test "--resume refuses its position if the keyspace was emptied, and another client has written since" {
+  start_cluster 4 --encrypted --partitions 16
+  kv-access add loader --role write >loader.toml
+  printf 'a\t1\nb\t2\n' >records
+  kv-put --config loader.toml --tsv --resume loaded --keep-position <records
+  kv-dump >whole 2>err
+  kv-restore --config loader.toml --resume restored --keep-position <whole
+  kv-keyspace empty "${KV_KEYSPACE:-default}" --yes
+  kv-put other value
+  for _ in first again; do
+    assert_exit 2 kv-put --config loader.toml --tsv --resume loaded <records
+    grep -q 'emptied or dropped since' err
+    assert_exit 2 kv-restore --config loader.toml --resume restored <whole
+    grep -q 'emptied or dropped since' err
+  done
+}
+
 @test "--resume with --keep-existing completes the siblings of a key that was interrupted" {
   use_shared_cluster 3 --partitions 16
   put_siblings cart milk bread

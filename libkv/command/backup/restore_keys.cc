@@ -134,8 +134,7 @@ class Restore {
     if (!options_.resume) return {};
     PosixFileSystem files;
     KV_ASSIGN(is_resumed_, files.exists(*options_.resume));
-    KV_ASSIGN(resume_,
-              ResumeFile::open(*options_.resume, session_.settings().keyspace, "kv-restore"));
+    KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_, "kv-restore"));
     if (!options_.is_into_empty || resume_->settled() == 0) return {};
     // The keyspace has been emptied or dropped since the earlier run, so its keys are gone.
     resume_.reset();

@@ -8,7 +8,9 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/base/posix_environment.h"
+#include "libkv/command/ask_coordinators.h"
 #include "libkv/command/context_file.h"
+#include "libkv/command/report_path.h"
 
 namespace kv {
 
@@ -26,16 +28,32 @@ Status replace_file(const std::string& path, const std::string& text) {
   return files.rename(temporary, path);
 }
 
+/// Returns 0 if there is no such keyspace.
+Result<uint64_t> keyspace_id_of(Session& session) {
+  KV_ASSIGN(const Informed told, ask_first(session.client(), session.clock(), "keyspaces", Report(),
+                                           session.settings().timeout));
+  for (const Report& keyspace : told.report.elements())
+    if (text_at(keyspace, {"name"}) == session.settings().keyspace)
+      return number_at(keyspace, {"id"});
+  return 0;
+}
+
 }  // namespace
 
-Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path,
-                                                     const std::string& keyspace,
+Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path, Session& session,
                                                      std::string command) {
   std::unique_ptr<ResumeFile> resume(new ResumeFile(path, std::move(command)));
-  resume->read_.hash = hash64(keyspace);
+  resume->read_.hash = hash64(session.settings().keyspace);
   PosixFileSystem files;
   KV_ASSIGN(const bool exists, files.exists(path));
   if (exists) KV_TRY(resume->read());
+  const Result<uint64_t> id = keyspace_id_of(session);
+  resume->keyspace_id_ = id.value_or(0);
+  if (resume->saved_keyspace_id_ == 0) {
+    resume->saved_keyspace_id_ = resume->keyspace_id_;
+  } else {
+    KV_TRY(id);
+  }
   // What cannot be written is told before anything is stored.
   KV_TRY(resume->save());
   return resume;
@@ -72,7 +90,9 @@ Status ResumeFile::read_sum() {
   std::ifstream file(path_ + ".sum");
   if (file >> sum.records >> sum.hash && sum.records <= at_start_) settled_ = sum;
   std::string command;
-  if (at_start_ == 0 || !(file >> command) || command == command_) return {};
+  if (at_start_ == 0 || !(file >> command)) return {};
+  file >> saved_keyspace_id_;
+  if (command == command_) return {};
   return fail(ErrorKind::invalid, path_ + ": belongs to a job of " + command +
                                       ", and nothing was done: remove it to start a new job");
 }
@@ -80,7 +100,13 @@ Status ResumeFile::read_sum() {
 Status ResumeFile::note_read(uint64_t hash) {
   read_ = {read_.records + 1, hash64(std::to_string(hash), read_.hash)};
   if (read_.records > at_start_) unsettled_.push_back(read_.hash);
-  if (read_.records != settled_.records || read_.hash == settled_.hash) return {};
+  if (read_.records != settled_.records) return {};
+  if (read_.hash == settled_.hash) {
+    if (keyspace_id_ == saved_keyspace_id_) return {};
+    return fail(ErrorKind::invalid, path_ +
+                                        ": the keyspace has been emptied or dropped since, and "
+                                        "nothing was done: remove this file to start again");
+  }
   return fail(ErrorKind::invalid, path_ +
                                       ": belongs to another input or keyspace, and nothing was "
                                       "done: remove it to start a new job, or remove " +
@@ -111,7 +137,8 @@ Status ResumeFile::save() {
   saved_ = count_;
   KV_TRY(replace_file(path_, std::to_string(count_) + "\n"));
   return replace_file(path_ + ".sum", std::to_string(settled_.records) + " " +
-                                          std::to_string(settled_.hash) + " " + command_ + "\n");
+                                          std::to_string(settled_.hash) + " " + command_ + " " +
+                                          std::to_string(saved_keyspace_id_) + "\n");
 }
 
 }  // namespace kv

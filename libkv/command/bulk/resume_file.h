@@ -10,6 +10,7 @@
 
 #include "libkv/base/result.h"
 #include "libkv/base/time.h"
+#include "libkv/command/session.h"
 
 namespace kv {
 
@@ -17,15 +18,16 @@ namespace kv {
 /// rejected). Replaced whole by rename, about once a second, so that an interrupted run can be
 /// taken up again; records settled since are then done twice, which is harmless.
 ///
-/// FILE.sum has a count, a hash of the keyspace and of that many records, and the command's name,
-/// by which another job is recognised. It is written after FILE, so its count is never the higher
-/// one.
+/// FILE.sum has a count, a hash of the keyspace and of that many records, the command's name,
+/// and the keyspace's id, by which another job is recognised. An emptied keyspace has a new id. The
+/// file is written after FILE, so its count is never the higher one.
 class ResumeFile {
  public:
   /// A missing file means none. Writes it, so that one that cannot be written is an error here.
-  /// Errors: invalid (not such a file, or another command's), io.
-  static Result<std::unique_ptr<ResumeFile>> open(const std::string& path,
-                                                  const std::string& keyspace, std::string command);
+  /// Errors: invalid (not such a file, or another command's), io, unavailable (the keyspace's id
+  /// cannot be checked).
+  static Result<std::unique_ptr<ResumeFile>> open(const std::string& path, Session& session,
+                                                  std::string command);
   /// Returns true if a resume file at `path` writes or replaces the file `other`.
   static bool uses(const std::string& path, const std::string& other);
 
@@ -54,6 +56,8 @@ class ResumeFile {
   const std::string path_, command_;
   std::function<Status()> before_saving_;
   uint64_t at_start_ = 0;
+  /// That in which the records were settled, and the present one. Zero means unknown or none.
+  uint64_t saved_keyspace_id_ = 0, keyspace_id_ = 0;
   uint64_t count_ = 0, saved_ = 0;
   Instant next_write_{};
   Sum read_;

@@ -93,7 +93,7 @@ class BulkPut {
                       *options_.rejects + suffix +
                           ": --resume writes this file: choose another rejects file");
     if (options_.resume) {
-      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_.settings().keyspace,
+      KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_,
                                           options_.tombstones ? "kv-del" : "kv-put"));
     }
     if (options_.rejects) {
