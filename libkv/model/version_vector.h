@@ -66,7 +66,7 @@ class CausalContext {
   };
 
   /// Few replicas mint for one key. Room for the four puts of a linearizable record would save
-  /// allocations, but larger records make scans a tenth slower.
+  /// allocations, but larger records make a backup a tenth slower.
   using ActorEntries = InlineVector<ActorEntry, 3>;
   using PutEntries = InlineVector<PutEntry, 1>;
 
