@@ -4,6 +4,7 @@
 #include <map>
 
 #include "libkv/base/base64.h"
+#include "libkv/base/hash.h"
 #include "libkv/base/limits.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
@@ -113,9 +114,8 @@ Status read_write_options(Query& query, Route* route) {
   return check_expiry_options(route->lifetime, "?");
 }
 
-char cursor_mark(bool reverse) {
-  return reverse ? 'r' : 'f';
-}
+/// A cursor is a checksum of this many characters, and then the next key in base64.
+constexpr size_t kCursorSumLength = 8;
 
 Status read_cursor(Query& query, Route* route) {
   constexpr uint64_t kDefaultPageKeys = 1000;
@@ -125,10 +125,12 @@ Status read_cursor(Query& query, Route* route) {
   route->is_page = true;
   route->limit = route->limit.value_or(kDefaultPageKeys);
   if (cursor->empty()) return {};
-  const Result<std::string> next = decode_base64(BytesView(*cursor).substr(1), Base64::url);
-  if (!next || cursor->front() != cursor_mark(route->reverse))
+  const BytesView key = BytesView(*cursor).substr(std::min(kCursorSumLength, cursor->size()));
+  const Result<std::string> next = decode_base64(key, Base64::url);
+  if (!next || *cursor != cursor_text(route->keyspace, *next, route->reverse))
     return fail(ErrorKind::invalid,
-                "?cursor must be empty, or the Kv-Cursor of a scan in the same direction");
+                "?cursor must be empty, or the whole Kv-Cursor of a scan of this keyspace in the "
+                "same direction");
   ScanRange& range = route->range;
   if (route->reverse) range.to = std::min(range.to.value_or(*next), *next);
   if (!route->reverse) range.from = std::max(range.from.value_or(*next), *next);
@@ -225,8 +227,9 @@ std::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std:
 
 }  // namespace
 
-std::string cursor_text(BytesView next, bool reverse) {
-  std::string text(1, cursor_mark(reverse));
+std::string cursor_text(BytesView keyspace, BytesView next, bool reverse) {
+  const auto sum = static_cast<uint32_t>(hash64(next, hash64(keyspace, reverse ? 1 : 0)));
+  std::string text = std::format("{:0{}x}", sum, kCursorSumLength);
   append_base64(text, next, Base64::url);
   return text;
 }

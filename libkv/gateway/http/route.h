@@ -53,7 +53,7 @@ struct Route {
 std::expected<Route, HttpResponse> route_of(const HttpRequest& request);
 
 /// Returns the ?cursor of the page that begins at `next` (msg::ScanDone).
-std::string cursor_text(BytesView next, bool reverse);
+std::string cursor_text(BytesView keyspace, BytesView next, bool reverse);
 
 /// Returns the target's path, not decoded.
 std::string_view path_of(std::string_view target);

@@ -85,7 +85,9 @@ class Streams::ScanStream final : public Stream {
       if (const Status taken = cursor_.take(page); !taken) return end_records(taken.error());
       write(page);
       if (is_page_ && (cursor_.is_over() || page_.size() >= kPageBytes))
-        return end_page(page.more ? cursor_text(page.next, cursor_.request().reverse) : "");
+        return end_page(page.more ? cursor_text(cursor_.request().keyspace, page.next,
+                                                cursor_.request().reverse)
+                                  : "");
     }
     // As with kv-scan, the keys that could be read come before this error.
     if (cursor_.is_over() && cursor_.doubtful() > 0)

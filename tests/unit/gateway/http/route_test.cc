@@ -46,7 +46,7 @@ TEST(HttpRoute, ABatchTakesOnlyItsOwnParameters) {
 
 TEST(HttpRoute, ACursorOnlyNarrowsItsRange) {
   const auto range_of = [](const std::string& query, const std::string& next, bool reverse) {
-    const std::string target = "/v1/s/?" + query + "&cursor=" + cursor_text(next, reverse);
+    const std::string target = "/v1/s/?" + query + "&cursor=" + cursor_text("s", next, reverse);
     const ScanRange range = route_of({"GET", target}).value().range;
     return range.from.value_or("") + ".." + range.to.value_or("");
   };
@@ -57,6 +57,10 @@ TEST(HttpRoute, ACursorOnlyNarrowsItsRange) {
   for (const char* query :
        {"cursor=!", "cursor=f!", "cursor=rYQ", "cursor&limit=0", "cursor&watch"})
     EXPECT_EQ(status_of("GET", std::string("/v1/s/?") + query), 400u) << query;
+  const std::string whole = cursor_text("s", "some key", false);
+  for (size_t size = 1; size < whole.size(); ++size)
+    EXPECT_EQ(status_of("GET", "/v1/s/?cursor=" + whole.substr(0, size)), 400u) << size;
+  EXPECT_EQ(status_of("GET", "/v1/other/?cursor=" + whole), 400u);
 }
 
 RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
