@@ -526,6 +526,9 @@ std::string ClientRequest::tried() const {
     text.append(what).append(")");
     separator = ", ";
   }
+  const auto was_in_doubt = [](const Outcome& outcome) { return !outcome.doubt.empty(); };
+  if (!may_be_stored() && std::ranges::any_of(outcomes_, was_in_doubt))
+    text += "; later answers show that nothing was stored";
   return text;
 }
 

@@ -444,6 +444,17 @@ TEST(ClientRequest, WithoutBudgetALateGetIsRetriedOnlyOnceItsCoordinatorServesNo
   EXPECT_EQ(client.actions_.send->endpoint, 1U);
 }
 
+TEST(ClientRequest, SaysWhenLateRefusalsHaveRemovedADoubt) {
+  RequestDriver client(a_put());
+  client.tick_to_wake();
+  const msg::RequestId second = client.put().id;
+  client.reply<msg::PutDone>(100, Answer::unavailable);
+  client.reply<msg::PutDone>(second, Answer::unavailable);
+  client.tick(1h);
+  EXPECT_EQ(client.put_done().answer, Answer::unavailable);
+  EXPECT_TRUE(client.put_done().detail.ends_with("nothing was stored")) << client.put_done().detail;
+}
+
 // The next endpoint may be in another data centre, where local-quorum would miss earlier writes.
 TEST(ClientRequest, ACoordinatorThatAnswersLateIsNotLeft) {
   RequestDriver client(a_put());
