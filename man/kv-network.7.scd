@@ -15,10 +15,12 @@ last, and after a failure the next. With routing, it learns the ring, and sends 
 then outlives the listed members, although its next start needs one. Routing is on if the endpoints come from a settings file,
 and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* overrides that.
 
-*Load.* A light client keeps two connections, and prefers its own host. A heavy one spreads its requests over up to 128 members.
-Behind a tunnel or firewall it keeps to those that it can reach. While a put is in flight, later requests for its key follow it. For a
-second after an ap put, so do the key's puts and its gets with their own R, unless that coordinator is slow or fails. To fill frames, a
-busy client may delay a request by 10 ms.
+*Load.* A client with few requests in flight keeps two connections, and prefers its own host. A busier one uses up to 128 members,
+as far as it can reach them, and may delay a request by 10 ms to fill a frame.
+
+*One key.* While a put is in flight, the client sends later requests for its key to the same coordinator. For a second after an ap
+put, it does that for the key's puts, and for gets with their own R, unless that coordinator is slow or fails. Pipelines send each
+partition's records together, but keep the order of each key's writes, and of their output.
 
 *Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
 recovery. ap puts skip it while two coordinators find it ten times slower than the others, and slower than 20 ms. That lasts at
@@ -59,7 +61,7 @@ Round trips may take up to two seconds. Give commands a timeout of at least twel
 
 A link may lose only some packets, or only large ones, as with a wrong MTU. Coordinators, and clients with routing, then avoid the
 member until it has answered several large probes, and *kv-status*(1) names it. Writes still go to every replica, keep their order,
-and count no fallback earlier than usual. A command that makes a single request may not know of a bad link, and its write may end
+and wait for it as long as usual before they use a fallback. A command that makes a single request may not know of a bad link, and its write may end
 as _unknown_.
 
 # SLOW LINKS

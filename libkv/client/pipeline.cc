@@ -28,10 +28,10 @@ uint64_t Pipeline::add(ClientMessage request, size_t extra_bytes) {
 bool Pipeline::start_more() {
   bool has_started = false;
   while (!client_.has_waiting(keyspace_, flow_)) {
-    std::optional<RunQueue::Next> next = queue_.next();
+    const Instant began = client_.now();
+    std::optional<RunQueue::Next> next = queue_.next(began);
     if (!next) break;
-    auto done = [pipeline = weak_from_this(), number = next->number,
-                 began = client_.now()](ClientReply reply) {
+    auto done = [pipeline = weak_from_this(), number = next->number, began](ClientReply reply) {
       if (const auto alive = pipeline.lock()) alive->on_reply(number, began, std::move(reply));
     };
     client_.start_in_flow(flow_, std::move(next->request), std::move(done), next->continues_run);

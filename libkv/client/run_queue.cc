@@ -91,7 +91,19 @@ void RunQueue::forget_runs() {
   planned_ = first_;
 }
 
-std::optional<RunQueue::Next> RunQueue::next() {
+/// Returns true if the runs should wait for more requests. Without this, a reader that is hardly
+/// faster than the cluster sends short runs, which cost twice as much on nine members.
+bool RunQueue::gathers(Instant now) {
+  constexpr Duration kGatherMax = 1s;
+  if (is_full()) {
+    gathering_since_.reset();
+    return false;
+  }
+  if (!gathering_since_) gathering_since_ = now;
+  return expects_more_ && now - *gathering_since_ < kGatherMax;
+}
+
+std::optional<RunQueue::Next> RunQueue::next(Instant now) {
   if (runs_.empty()) return std::nullopt;
   Run& run = runs_.front();
   const bool continues_run = run.sent > 0;
@@ -99,10 +111,11 @@ std::optional<RunQueue::Next> RunQueue::next() {
   if ((!continues_run && (is_get ? 2 : 1) * in_flight_ >= settings_.in_flight) ||
       (is_get && !has_seen_value_ && in_flight_ >= settings_.first_gets))
     return std::nullopt;
-  if (!continues_run && expects_more_ && !is_full()) return std::nullopt;
+  if (!continues_run && gathers(now)) return std::nullopt;
   if (!continues_run) close(run);
   const uint64_t number = run.numbers[run.sent++];
   if (run.sent == run.numbers.size()) runs_.pop_front();
+  if (runs_.empty()) gathering_since_.reset();
   --in_runs_;
   ++in_flight_;
   Entry& entry = at(number);

@@ -7,14 +7,13 @@
 //   stream    a1 b1 a2 c1 b2 a3 …       The letter is the partition.
 //   runs      [a1 a2 a3] [b1 b2] [c1]   The oldest goes first, so they spread over all members.
 //
-// While further requests are at hand, runs grow until the queue is full. When the input pauses,
-// nothing waits for a longer run.
+// While further requests are at hand, runs grow until the queue is full, or for a second at most.
+// When the input pauses, nothing waits for a longer run.
 //
 // - A write is held back until the previous write of its key has its reply.
 // - The size of a get's reply is not known beforehand. If ordered replies overflow the memory, only
-// the
-//   oldest requests are sent for a while. A reply that is too far ahead is dropped, and its get is
-//   sent again later.
+//   the oldest requests are sent for a while. A reply that is too far ahead is dropped, and its get
+//   is sent again later.
 //
 // Pure; deterministic. Not thread-safe.
 #pragma once
@@ -59,7 +58,7 @@ class RunQueue {
 
   explicit RunQueue(const Settings& settings) : settings_(settings) {}
   void set_bytes_max(size_t bytes) { settings_.bytes = bytes; }
-  /// While this is true, a run begins only if the queue is full.
+  /// While this is true, a run begins only if the queue is full, or has long failed to fill.
   void expect_more(bool does) { expects_more_ = does; }
 
   /// Returns true if reading further ahead would gain nothing, or take too much memory.
@@ -67,7 +66,7 @@ class RunQueue {
   /// Returns the request's number. They count from 1.
   uint64_t add(ClientMessage request, uint32_t partition, size_t extra_bytes = 0);
   /// Returns the request to send next, if one may be sent. Call on_reply() for it later.
-  std::optional<Next> next();
+  std::optional<Next> next(Instant now);
   void on_reply(uint64_t number, ClientReply reply);
   /// Removes the next request whose reply has come.
   std::optional<Done> take();
@@ -102,6 +101,7 @@ class RunQueue {
   bool is_in(State state, uint64_t number) const;
   uint64_t end() const { return first_ + entries_.size(); }
   bool is_complete(const Run& run) const;
+  bool gathers(Instant now);
   void plan();
   void join_run(uint64_t number);
   void close(const Run& run);
@@ -120,7 +120,8 @@ class RunQueue {
   std::unordered_map<uint64_t, uint64_t> last_writes_;  ///< By the hash of their key.
   size_t size_ = 0, bytes_ = 0, in_runs_ = 0, in_flight_ = 0;
   bool has_seen_value_ = false, expects_more_ = false;
-  size_t reply_bytes_ = 0;  ///< The expected size of a reply's values.
+  std::optional<Instant> gathering_since_;  ///< Since then it has had runs, and has not been full.
+  size_t reply_bytes_ = 0;                  ///< The expected size of a reply's values.
   std::optional<std::pair<Answer, std::string>> refusal_;
 };
 

@@ -8,8 +8,6 @@
 #include <functional>
 #include <utility>
 
-#include <poll.h>
-
 #include "libkv/cli/byte_source.h"
 #include "libkv/client/pipeline.h"
 
@@ -37,14 +35,7 @@ class Window {
   }
   /// Works until the descriptor can be read, or no request is left.
   void work_until_readable(int descriptor) {
-    // The producer of so many requests is most likely just refilling its pipe. But one that stays
-    // slow must not keep them waiting.
-    constexpr size_t kBusyRequests = 1024;
-    constexpr int kRefillMilliseconds = 5;
-    const bool waits = tags_.size() >= kBusyRequests && client_.now() - paused_at_ < 100ms;
-    pollfd input{.fd = descriptor, .events = POLLIN, .revents = 0};
-    if (::poll(&input, 1, waits ? kRefillMilliseconds : 0) > 0) return;
-    paused_at_ = client_.now();
+    if (is_readable(descriptor)) return;
     pipeline_->expect_more(false);
     while (!empty() && !is_readable(descriptor)) turn(1s, descriptor);
   }
@@ -61,16 +52,7 @@ class Window {
     pipeline_->expect_more(false);
     while (!empty()) turn(100ms);
   }
-  bool empty() const { return tags_.empty(); }
-
- private:
-  void turn(Duration limit, int descriptor = -1) {
-    // Another user of the client may have received replies in its own turns.
-    if (hand_out()) limit = {};
-    client_.turn(limit, descriptor);
-    hand_out();
-  }
-  /// Returns true if there was any reply.
+  /// Passes on the replies that have come, without waiting. Returns true if there was any.
   bool hand_out() {
     const size_t before = tags_.size();
     while (const std::optional<RunQueue::Done> done = pipeline_->take()) {
@@ -80,13 +62,21 @@ class Window {
     }
     return tags_.size() < before;
   }
+  bool empty() const { return tags_.empty(); }
+
+ private:
+  void turn(Duration limit, int descriptor = -1) {
+    // Another user of the client may have received replies in its own turns.
+    if (hand_out()) limit = {};
+    client_.turn(limit, descriptor);
+    hand_out();
+  }
 
   Client& client_;
   const std::shared_ptr<Pipeline> pipeline_;
   const Outcome outcome_;
   std::deque<Tag> tags_;
   unsigned added_ = 0;
-  Instant paused_at_{};  ///< When the input last counted as paused.
 };
 
 }  // namespace kv

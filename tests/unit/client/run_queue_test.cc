@@ -40,9 +40,9 @@ uint64_t id_of(const ClientReply& reply) {
 }
 
 /// Returns the numbers of all that can be sent, with a bar before each run.
-std::string runs_of(RunQueue& queue) {
+std::string runs_of(RunQueue& queue, Instant now = {}) {
   std::string text;
-  while (const auto next = queue.next())
+  while (const auto next = queue.next(now))
     text.append(next->continues_run ? " " : "|").append(std::to_string(next->number));
   return text;
 }
@@ -64,6 +64,19 @@ TEST(RunQueue, ReadsAheadOnlyUntilTheOldestRunIsComplete) {
   EXPECT_EQ(runs_of(queue), "|1 5|2 3");
   queue.expect_more(false);
   EXPECT_EQ(runs_of(queue), "|4");
+}
+
+TEST(RunQueue, ASparseStreamWaitsASecondAtMost) {
+  RunQueue queue({});
+  queue.expect_more(true);
+  for (const Instant start : {Instant(1h), Instant(2h)}) {
+    const uint64_t first = queue.add(put_of(std::to_string(queue.size())), 1);
+    EXPECT_EQ(runs_of(queue, start), "");
+    queue.add(put_of(std::to_string(queue.size())), 2);
+    EXPECT_EQ(runs_of(queue, start + 999ms), "");
+    EXPECT_EQ(runs_of(queue, start + 1s),
+              "|" + std::to_string(first) + "|" + std::to_string(first + 1));
+  }
 }
 
 TEST(RunQueue, AWriteWaitsForTheLastOneOfItsKeyWithoutHoldingUpOthers) {
@@ -89,7 +102,7 @@ TEST(RunQueue, WithoutOrderAStuckRequestHoldsUpNoOthers) {
   for (uint64_t number = 2; number < 100; ++number) {
     ASSERT_FALSE(queue.is_full());
     queue.add(put_of("key"), 1);
-    queue.on_reply(queue.next().value().number, msg::PutDone());
+    queue.on_reply(queue.next({}).value().number, msg::PutDone());
     ASSERT_EQ(queue.take().value().number, number);
   }
   EXPECT_EQ(queue.size(), 1U);
@@ -98,8 +111,8 @@ TEST(RunQueue, WithoutOrderAStuckRequestHoldsUpNoOthers) {
 TEST(RunQueue, TheFirstGetShowsHowManyMayFollow) {
   RunQueue queue({.run_bytes = 2000, .first_gets = 1});
   for (int i = 0; i < 2; ++i) queue.add(get_of("key"), 0);
-  const RunQueue::Next first = queue.next().value();
-  EXPECT_FALSE(queue.next());
+  const RunQueue::Next first = queue.next({}).value();
+  EXPECT_FALSE(queue.next({}));
   queue.on_reply(1, reply_to(first, SharedBytes(std::string(1000, 'v'))));
   for (int i = 0; i < 3; ++i) queue.add(get_of("key"), 0);
   EXPECT_EQ(runs_of(queue), " 2|3 4|5");
@@ -131,7 +144,7 @@ TEST(RunQueue, RunsStayLongWhileTheClusterIsTheBottleneck) {
   while (taken < kRequests) {
     for (; added < kRequests && !queue.is_full(); ++added)
       queue.add(put_of(std::to_string(added)), static_cast<uint32_t>(random.below(kPartitions)));
-    while (auto next = queue.next()) {
+    while (auto next = queue.next({})) {
       runs += next->continues_run ? 0 : 1;
       in_flight.push_back(std::move(*next));
     }
@@ -181,7 +194,7 @@ class RandomStream {
                static_cast<uint32_t>(key % 7));
   }
   bool send() {
-    auto next = queue_.next();
+    auto next = queue_.next(now_ += 1ms * random_.below(100));
     if (!next) return false;
     ++sent_;
     const uint64_t key = keys_.at(next->number - 1);
@@ -206,6 +219,7 @@ class RandomStream {
   }
 
   Random random_;
+  Instant now_;
   const RunQueue::Settings limits_;
   RunQueue queue_;
   const bool writes_;
