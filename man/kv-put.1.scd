@@ -139,7 +139,8 @@ ahead and sends each partition's records together, so records of different keys 
 ; include formats
 
 	The optional _context_ and _ttl_ (such as _"30m"_) override *--context* and *--ttl*. An _expiry_ applies unless _ttl_ or
-	*--ttl* is given. If it had passed when *kv-put* began, the record is rejected. Other fields and nulls are ignored.
+	*--ttl* is given. If it had passed when *kv-put* began, the record is rejected. So is one with a condition of
+	*kv-txn*(1), such as _if\_value_. Other fields and nulls are ignored.
 
 	A _value_ that is not a string is stored as compact JSON. A _key_ may be a number. Numbers keep all digits.
 

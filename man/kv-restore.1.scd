@@ -106,10 +106,11 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 *--keep-existing*
 	Restore only missing keys. A resumed run also completes partly restored siblings. This excludes *--exact*.
+	An lww keyspace has no conditional put, so a key that a client creates in the seconds between its get and its put is replaced.
 
 ; include resume
 
-	The position is ignored if the keyspace is empty. With *--from*, each keyspace uses _FILE.KEYSPACE.keys_, and every failed key is retried.
+	With *--from*, each keyspace uses _FILE.KEYSPACE.keys_, an empty keyspace starts again, and every failed key is retried.
 
 *--keep-position*
 	Keep the files of *--resume* when nothing is left to resume.

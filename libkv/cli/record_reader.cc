@@ -30,7 +30,7 @@ std::string over_limit(const char* what, size_t bytes_max) {
 
 /// The same of a limit that follows from the largest value.
 std::string over_value_limit(const char* what, size_t bytes_max) {
-  return over_limit(what, bytes_max) + " (set by KV_VALUE_BYTES_MAX)";
+  return over_limit(what, bytes_max) + " (KV_VALUE_BYTES_MAX changes it)";
 }
 
 /// What all formats share: the scanner, the place, the limits of a finished record.
@@ -334,10 +334,8 @@ class JsonLinesReader final : public LineReader {
     }
     parsed_ = std::move(*parsed);
     if (parsed_.has_condition && options_.refuses_conditions)
-      return bad("only a transaction (?txn) checks if_absent, if_present and if_value", line);
-    if (parsed_.has_condition && options_.warn && !std::exchange(has_warned_, true))
-      options_.warn(place_text(place_) +
-                    ": if_absent, if_present and if_value are ignored; kv-txn checks them");
+      return bad("only a transaction (kv-txn or ?txn) checks if_absent, if_present and if_value",
+                 line);
     if (options_.warn && !std::exchange(has_seen_record_, true)) warn_of_export(line);
     KeyValue record{.key = parsed_.key, .value = parsed_.value};
     if (parsed_.context) record.context = *parsed_.context;

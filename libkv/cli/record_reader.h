@@ -32,7 +32,7 @@ struct ReaderOptions {
   CsvOptions csv = {};
   /// Is told of input that is taken, but probably not as it was meant; once for each kind.
   std::function<void(const std::string&)> warn = {};
-  bool refuses_conditions = false;  ///< Those of a transaction's lines. Otherwise it warns of them.
+  bool refuses_conditions = false;  ///< Those of a transaction's lines.
 };
 
 /// Errors: invalid (the key is empty, or a part is over its limit).

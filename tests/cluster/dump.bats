@@ -242,6 +242,8 @@ PYTHON
   head -c "$((size - 30))" whole >&9
   half_done() { [[ $(kv-scan --keyspace "$KV_KEYSPACE-copy" --keys --prefix every:a | wc -l) == 1 ]]; }
   await 30 half_done
+  is_saved() { [[ $(<position) == $(kv-scan --keyspace "$KV_KEYSPACE-copy" --count) ]]; }
+  await 30 is_saved
   kill -9 "$restore"
   wait "$restore" || true
   exec 9>&-
@@ -256,24 +258,25 @@ PYTHON
   grep -q 'give the same dump' err
   # A file that is left from another job must not make this one skip keys.
   assert_exit 2 kv-restore --resume position <whole
-  grep -q 'belongs to another input or keyspace' err
+  grep -q 'belongs to another keyspace' err
   kv-put '!first' value
   kv-dump >longer 2>err
   assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <longer
   assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <whole
 }
 
-@test "--resume begins again if the keyspace has been emptied since" {
+@test "--resume keeps a position that is not for this keyspace, even if that is empty" {
   use_shared_cluster 3 --partitions 16
   printf 'a\t1\nb\t2\n' | kv-put --tsv
   kv-dump >whole 2>err
   kv-restore --resume position --keep-position <whole
+  kv-keyspace create "$KV_KEYSPACE-other" >/dev/null
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-other" --resume position <whole
+  assert_equal "$(<position)" 2
   kv-keyspace empty "$KV_KEYSPACE" --yes
-  assert_exit 0 kv-restore --resume position <whole
-  grep -q 'read 2, restored 2 in' err
-  kv-dump 2>err | cmp - whole
+  assert_exit 2 kv-restore --resume position <whole
+  grep -q 'emptied or dropped since' err
 
-  kv-keyspace empty "$KV_KEYSPACE" --yes
   echo 'not a position' >other
   assert_exit 2 kv-restore --resume other <whole
   assert_equal "$(<other)" 'not a position'
@@ -294,6 +297,26 @@ PYTHON
     assert_exit 2 kv-restore --config loader.toml --resume restored <whole
     grep -q 'emptied or dropped since' err
   done
+  echo 1 >loaded
+  assert_exit 2 kv-put --config loader.toml --tsv --resume loaded <records
+}
+
+@test "--resume learns its keyspace after an outage at the start" {
+  start_cluster 1 --partitions 4
+  kv-cluster pause 1 kv-coordinator
+  mkfifo pipe
+  kv-put --tsv --timeout 2s --resume position --keep-position <pipe 2>err &
+  local put=$!
+  exec 9>pipe
+  await 30 test -e position.sum
+  kv-cluster resume 1 kv-coordinator 9>&-
+  kv-wait --settled --timeout 60s
+  printf 'a\t1\n' >&9
+  exec 9>&-
+  wait "$put"
+  kv-keyspace empty "${KV_KEYSPACE:-default}" --yes
+  assert_exit 2 kv-put --tsv --resume position <<<$'a\t1'
+  grep -q 'emptied or dropped since' err
 }
 
 @test "--resume with --keep-existing completes the siblings of a key that was interrupted" {

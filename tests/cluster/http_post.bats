@@ -95,6 +95,18 @@ records() {
   start_http fresh 30s
   post 204 "/v1/$ap/" copied
   assert_equal "$(kv-get --siblings to | jq -r .value | sort | xargs)" 'a b'
+
+  # The cluster rejects the first sibling, so the second is not sent. A later line replaces both.
+  export KV_VALUE_BYTES_MAX=4MiB
+  start_http generous 30s
+  { head -n 1 copied | jq -c '.value *= 2000000' && tail -n 1 copied; } >lines
+  post 422 "/v1/$ap/" lines
+  assert_equal "$(header kv-rejected)" 2
+  echo '{"key":"to","value":"last"}' >>lines
+  post 204 "/v1/$ap/" lines
+  assert_exit 2 kv-put --jsonl --rejects rejects <lines
+  grep -q 'rejects: omits 2 of the rejects' err
+  [[ ! -s rejects ]]
 }
 
 @test "a batch get and a batch delete work in every kind of keyspace, as kv-get and kv-del do" {

@@ -170,8 +170,9 @@ END
   expect 412 "$path" --data-binary "${changes/95/0}"
   grep -q '^bob: ' body
   expect 422 "${path%txn}" --data-binary '{"key":"ann","if_absent":true,"value":0}'
-  assert_exit 0 kv-put --jsonl <<<'{"key":"cy","if_absent":true,"value":0}'
-  grep -q 'ignored; kv-txn checks them' err
+  assert_exit 2 kv-put --jsonl <<<'{"key":"ann","if_absent":true,"value":0}'
+  assert_exit 2 kv-del --jsonl <<<'{"key":"bob","if_value":"9"}'
+  grep -q 'only a transaction' err
   expect 200 "$path" --data-binary $'{"key":"ann"}\n{"key":"bob"}'
   assert_equal "$(jq -sc 'map(.value)' body)" '["95","105"]'
   expect 400 "$path" --data-binary '{"key":"ann","vale":1}'

@@ -184,6 +184,7 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     if (own.resume) {
       *own.resume += "." + name + ".keys";
       KV_TRY(is_empty);  // A position holds only if the keyspace has keys.
+      if (*is_empty) KV_TRY(ResumeFile::remove(*own.resume));
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     code = combine(code, restore_keys(session, *keys, own, messages));

@@ -1,7 +1,6 @@
 #include "libkv/command/backup/restore_keys.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <memory>
 #include <utility>
 
@@ -100,6 +99,7 @@ class Restore {
     source.while_waiting([this](int input) {
       gets_.work_until_readable(input);
       puts_.work_until_readable(input);
+      if (resume_) note(resume_->save_if_idle(input));
     });
     DumpReader reader(source);
     const ExitCode code = run(reader);
@@ -135,11 +135,7 @@ class Restore {
     PosixFileSystem files;
     KV_ASSIGN(is_resumed_, files.exists(*options_.resume));
     KV_ASSIGN(resume_, ResumeFile::open(*options_.resume, session_, "kv-restore"));
-    if (!options_.is_into_empty || resume_->settled() == 0) return {};
-    // The keyspace has been emptied or dropped since the earlier run, so its keys are gone.
-    resume_.reset();
-    KV_TRY(ResumeFile::remove(*options_.resume));
-    return open_resume_file();
+    return {};
   }
 
   Status read_all(KeySource& reader) {
@@ -154,6 +150,9 @@ class Restore {
         continue;
       }
       begin(std::move(*key));
+      // One window may get no further request for a long time.
+      gets_.hand_out();
+      puts_.hand_out();
       KV_TRY(local_);
       if (lacks_keyspace_ || lacks_time_) return {};
       show_progress();
@@ -235,7 +234,7 @@ class Restore {
     if (!keyspace && keyspace.error().kind != ErrorKind::not_found) return fail(keyspace.error());
     if (keyspace && number_at(*keyspace, {"id"}) == keyspace_id_) return {};
     // The keys that the file counts as done are gone.
-    if (options_.resume) static_cast<void>(std::remove(options_.resume->c_str()));
+    if (options_.resume) note(ResumeFile::remove(*options_.resume));
     return fail(ErrorKind::unavailable,
                 "keyspace " + session_.settings().keyspace +
                     " was emptied or dropped meanwhile, so restored keys are missing");
@@ -403,11 +402,8 @@ ExitCode restore_keys(Session& session, KeySource& keys, const RestoreOptions& o
 ExitCode restore_dump(Session& session, DescriptorSource& dump, const RestoreOptions& options,
                       const Messages& messages) {
   RestoreOptions own = options;
-  const Result<bool> is_empty = has_no_keys(session);
-  own.is_into_empty = is_empty.value_or(false);
-  // Without a position to doubt, the restore itself reports what is wrong.
-  if (!is_empty && options.resume && PosixFileSystem().exists(*options.resume).value_or(true))
-    return tell_failure(messages, is_empty.error());
+  // If the scan fails, the restore itself reports what is wrong.
+  own.is_into_empty = has_no_keys(session).value_or(false);
   return Restore(session, own, messages).run(dump);
 }
 

@@ -38,7 +38,7 @@ struct RestoreOptions {
   bool keeps_position = false;
   Replicas w;
   bool strict = false;
-  /// The keyspace had no key just before, so puts need no get first, and a saved position is void.
+  /// The keyspace had no key just before, so puts need no get first.
   bool is_into_empty = false;
 
   bool is_range() const { return prefix || exact || !keys.empty(); }  ///< See restore_range.h.

@@ -171,7 +171,10 @@ Status RejectsFile::on_stored(uint64_t place, const KeyValue& record, PutMode mo
   if (!earlier_tries_.empty())
     KV_TRY(blank_earlier_try(place, identity_of(record.key, record.value)));
   if (by_key_.empty()) return {};
-  for (const Line& line : by_key_.take_obsolete({record, place}, mode)) KV_TRY(blank(line));
+  for (const Line& line : by_key_.take_obsolete({record, place}, mode)) {
+    KV_TRY(blank(line));
+    ++dropped_;
+  }
   return {};
 }
 

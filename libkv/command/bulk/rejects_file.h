@@ -44,6 +44,8 @@ class RejectsFile {
   Status on_stored(uint64_t place, const KeyValue& record, PutMode mode);
   /// Returns true if the retry of a line will replace this key's values.
   bool will_replace(BytesView key) const { return by_key_.contains({{key, {}}, 0}); }
+  /// Returns the number of lines that later records have made obsolete.
+  uint64_t dropped() const { return dropped_; }
   Status sync();
   /// One of these is the last call. The second leaves the earlier rejects as they are.
   Status publish();
@@ -65,7 +67,7 @@ class RejectsFile {
 
   const std::string path_, partial_;
   std::optional<PosixFile> file_;
-  uint64_t size_ = 0;
+  uint64_t size_ = 0, dropped_ = 0;
   RejectedKeys<Line> by_key_;
   // The lines that a resumed run has found, by their places and contents. A line may be another
   // job's, until its record comes.

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <poll.h>
+
 #include "libkv/base/hash.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/command/ask_coordinators.h"
@@ -42,17 +44,20 @@ Result<uint64_t> keyspace_id_of(Session& session) {
 
 Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path, Session& session,
                                                      std::string command) {
-  std::unique_ptr<ResumeFile> resume(new ResumeFile(path, std::move(command)));
+  std::unique_ptr<ResumeFile> resume(new ResumeFile(path, session, std::move(command)));
   resume->read_.hash = hash64(session.settings().keyspace);
   PosixFileSystem files;
   KV_ASSIGN(const bool exists, files.exists(path));
   if (exists) KV_TRY(resume->read());
-  const Result<uint64_t> id = keyspace_id_of(session);
-  resume->keyspace_id_ = id.value_or(0);
-  if (resume->saved_keyspace_id_ == 0) {
-    resume->saved_keyspace_id_ = resume->keyspace_id_;
+  if (resume->keyspace_id_ != 0) {
+    KV_ASSIGN(const uint64_t id, keyspace_id_of(session));
+    if (id != resume->keyspace_id_)
+      return fail(ErrorKind::invalid,
+                  path +
+                      ": belongs to another keyspace, or the keyspace has been emptied or "
+                      "dropped since; nothing was done: remove this file to start again");
   } else {
-    KV_TRY(id);
+    resume->keyspace_id_ = keyspace_id_of(session).value_or(0);
   }
   // What cannot be written is told before anything is stored.
   KV_TRY(resume->save());
@@ -91,7 +96,7 @@ Status ResumeFile::read_sum() {
   if (file >> sum.records >> sum.hash && sum.records <= at_start_) settled_ = sum;
   std::string command;
   if (at_start_ == 0 || !(file >> command)) return {};
-  file >> saved_keyspace_id_;
+  file >> keyspace_id_;
   if (command == command_) return {};
   return fail(ErrorKind::invalid, path_ + ": belongs to a job of " + command +
                                       ", and nothing was done: remove it to start a new job");
@@ -100,13 +105,7 @@ Status ResumeFile::read_sum() {
 Status ResumeFile::note_read(uint64_t hash) {
   read_ = {read_.records + 1, hash64(std::to_string(hash), read_.hash)};
   if (read_.records > at_start_) unsettled_.push_back(read_.hash);
-  if (read_.records != settled_.records) return {};
-  if (read_.hash == settled_.hash) {
-    if (keyspace_id_ == saved_keyspace_id_) return {};
-    return fail(ErrorKind::invalid, path_ +
-                                        ": the keyspace has been emptied or dropped since, and "
-                                        "nothing was done: remove this file to start again");
-  }
+  if (read_.records != settled_.records || read_.hash == settled_.hash) return {};
   return fail(ErrorKind::invalid, path_ +
                                       ": belongs to another input or keyspace, and nothing was "
                                       "done: remove it to start a new job, or remove " +
@@ -124,6 +123,11 @@ Status ResumeFile::settle_one(Instant now) {
   return save();
 }
 
+Status ResumeFile::save_if_idle(int input) {
+  pollfd wanted{.fd = input, .events = POLLIN, .revents = 0};
+  return count_ != saved_ && ::poll(&wanted, 1, 1000) == 0 ? save() : Status();
+}
+
 Status ResumeFile::remove(const std::string& path) {
   for (const std::string& file : {path, path + ".sum"})
     if (std::error_code error; !std::filesystem::remove(file, error) && error)
@@ -133,12 +137,18 @@ Status ResumeFile::remove(const std::string& path) {
 }
 
 Status ResumeFile::save() {
+  // A position advances only with the id, which an outage at the start may have kept unknown.
+  if (count_ != saved_ && keyspace_id_ == 0) {
+    const Result<uint64_t> id = keyspace_id_of(session_);
+    if (!id) return {};
+    keyspace_id_ = *id;
+  }
   if (before_saving_) KV_TRY(before_saving_());
   saved_ = count_;
   KV_TRY(replace_file(path_, std::to_string(count_) + "\n"));
   return replace_file(path_ + ".sum", std::to_string(settled_.records) + " " +
                                           std::to_string(settled_.hash) + " " + command_ + " " +
-                                          std::to_string(saved_keyspace_id_) + "\n");
+                                          std::to_string(keyspace_id_) + "\n");
 }
 
 }  // namespace kv

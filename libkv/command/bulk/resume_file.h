@@ -24,8 +24,8 @@ namespace kv {
 class ResumeFile {
  public:
   /// A missing file means none. Writes it, so that one that cannot be written is an error here.
-  /// Errors: invalid (not such a file, or another command's), io, unavailable (the keyspace's id
-  /// cannot be checked).
+  /// Errors: invalid (not such a file, or that of another command or keyspace), io, unavailable
+  /// (the keyspace's id cannot be checked).
   static Result<std::unique_ptr<ResumeFile>> open(const std::string& path, Session& session,
                                                   std::string command);
   /// Returns true if a resume file at `path` writes or replaces the file `other`.
@@ -36,7 +36,8 @@ class ResumeFile {
   /// Errors: invalid (the skipped records are not those that were settled).
   Status note_read(uint64_t hash);
   Status settle_one(Instant now);
-  bool is_unsaved() const { return count_ != saved_; }
+  /// Saves the position unless the descriptor `input` becomes readable within a second.
+  Status save_if_idle(int input);
   /// Writes the number now.
   Status save();
   /// It is called before each save, so that the position is never ahead of the rejects on disk.
@@ -45,8 +46,8 @@ class ResumeFile {
   static Status remove(const std::string& path);
 
  private:
-  ResumeFile(std::string path, std::string command)
-      : path_(std::move(path)), command_(std::move(command)) {}
+  ResumeFile(std::string path, Session& session, std::string command)
+      : path_(std::move(path)), command_(std::move(command)), session_(session) {}
   struct Sum {
     uint64_t records = 0, hash = 0;
   };
@@ -54,10 +55,10 @@ class ResumeFile {
   Status read_sum();
 
   const std::string path_, command_;
+  Session& session_;
   std::function<Status()> before_saving_;
   uint64_t at_start_ = 0;
-  /// That in which the records were settled, and the present one. Zero means unknown or none.
-  uint64_t saved_keyspace_id_ = 0, keyspace_id_ = 0;
+  uint64_t keyspace_id_ = 0;  ///< Zero if it is unknown, or there is no such keyspace.
   uint64_t count_ = 0, saved_ = 0;
   Instant next_write_{};
   Sum read_;

@@ -4,8 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include <poll.h>
-
 #include "libkv/base/hash.h"
 #include "libkv/base/shared_copies.h"
 #include "libkv/cli/progress.h"
@@ -78,10 +76,7 @@ class BulkPut {
 
   void work_until_readable(int input) {
     window_.work_until_readable(input);
-    if (!resume_ || !resume_->is_unsaved()) return;
-    // The input may stay idle for long, and then no further record would save the position.
-    pollfd wanted{.fd = input, .events = POLLIN, .revents = 0};
-    if (::poll(&wanted, 1, 1000) == 0) note(resume_->save());
+    if (resume_) note(resume_->save_if_idle(input));
   }
 
  private:
@@ -112,6 +107,10 @@ class BulkPut {
       rejects_->abandon();
     } else if (rejects_) {
       KV_TRY(rejects_->publish());
+      progress_.clear();
+      if (rejects_->dropped() > 0)
+        messages_.say(*options_.rejects + ": omits " + std::to_string(rejects_->dropped()) +
+                      " of the rejects, because later records have replaced their keys");
     }
     const bool is_done = has_read_all && !is_stuck_ && !options_.keeps_position;
     return options_.resume && is_done ? ResumeFile::remove(*options_.resume) : Status();
@@ -373,7 +372,8 @@ ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOpti
                .keys_only = options.tombstones,
                .limits = record_limits,
                .csv = options.csv,
-               .warn = [&messages](const std::string& what) { messages.say("warning: " + what); }});
+               .warn = [&messages](const std::string& what) { messages.say("warning: " + what); },
+               .refuses_conditions = true});
   const Instant began = session.clock().now();
   const auto figures = bulk_put(session, *reader, &source, options, messages);
   if (!figures) {

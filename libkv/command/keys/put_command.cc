@@ -36,7 +36,7 @@ bool is_hopeless(const std::string& path) {
 Result<std::string> read_value(const PutOptions& options, uint64_t limit) {
   if (options.exact_value) return *options.exact_value;
   const std::string too_large =
-      "the value is over the limit of " + format_size(limit) + " (set by KV_VALUE_BYTES_MAX)";
+      "the value is over the limit of " + format_size(limit) + " (KV_VALUE_BYTES_MAX changes it)";
   if (options.file && is_hopeless(*options.file))
     return fail(ErrorKind::invalid, *options.file + ": " + too_large);
   if (options.file) return read_file(*options.file, limits::value_bytes_max_ceiling);

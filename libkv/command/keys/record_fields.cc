@@ -28,7 +28,7 @@ bool RecordFields::is_first_sibling(const KeyValue& record, const LineSource& so
 
 Status RecordFields::apply_context(const KeyValue& record, ClusterId cluster, msg::ClientPut* put) {
   Result<CausalContext> context = context_from_text(record.context.value_or(""));
-  if (!context) return fail(ErrorKind::invalid, "context: " + context.error().what);
+  if (!context) return fail(ErrorKind::invalid, context.error().what);
   const std::optional<LineSource> source = parse_source(record.source.value_or(""));
   if (!source || source->name == source_of({cluster, put->keyspace}, record.key, 1)) {
     put->mode = PutMode::over_context;

@@ -78,10 +78,7 @@ void BulkLoad::read_line(ClusterId cluster) {
   outcomes_.push_back(0);
   replaces_.push_back(false);
   Result<msg::ClientPut> put = put_of(*record, cluster);
-  if (!put) {
-    reject(last_read_.place, put.error());
-    return rejected_keys_.add(last_read_, last_read_.place);
-  }
+  if (!put) return reject(last_read_, put.error());
   held_ = std::move(*put);
   send_held();
 }
@@ -92,7 +89,7 @@ void BulkLoad::send_held() {
   const bool follows = held_->mode == PutMode::sibling && options_.model.mode != PutMode::sibling;
   if (follows && pipeline_.has_write_of(held_->key.view())) return;
   if (follows && rejected_keys_.contains(last_read_)) {
-    reject(last_read_.place, {ErrorKind::invalid, kBehindRejectText});
+    reject(last_read_, {ErrorKind::invalid, kBehindRejectText});
   } else {
     const Sent sent{last_read_, held_->mode};
     sent_.emplace(pipeline_.add(std::move(*held_)), sent);
@@ -116,9 +113,7 @@ bool BulkLoad::take_replies() {
     const bool is_missing = lacks_keyspace(done.answer, done.detail);
     const Error error = is_missing ? missing_keyspace(options_.model.keyspace)
                                    : error_of_change(done.answer, done.detail);
-    reject(sent.record.place, error);
-    // If a line was not sent, no later one of its key will be.
-    if (taken->was_sent) rejected_keys_.add(sent.record, sent.record.place);
+    reject(sent.record, error, taken->was_sent);
     if (is_missing || error.kind == ErrorKind::denied) {
       fatal_ = error;
       pipeline_.refuse_rest(done.answer, done.detail);
@@ -127,10 +122,11 @@ bool BulkLoad::take_replies() {
   return sent_.size() < before;
 }
 
-void BulkLoad::reject(size_t record, const Error& error) {
+void BulkLoad::reject(const RecordOutline& record, const Error& error, bool may_be_replaced) {
   constexpr size_t kDetailedReasonsMax =
       200;  // The rest of a byte is left for the kinds of errors.
   ++rejected_;
+  if (may_be_replaced) rejected_keys_.add(record, record.place);
   has_unknown_ |= error.kind == ErrorKind::unknown;
   has_unavailable_ |= error.kind == ErrorKind::unavailable || error.kind == ErrorKind::busy;
   const std::string kind(to_string(error.kind));
@@ -138,7 +134,7 @@ void BulkLoad::reject(size_t record, const Error& error) {
   if (reasons_.size() >= kDetailedReasonsMax && std::ranges::count(reasons_, reason) == 0)
     reason = kind;
   const auto known = std::ranges::find(reasons_, reason);
-  outcomes_[record] = static_cast<uint8_t>(known - reasons_.begin());
+  outcomes_[record.place] = static_cast<uint8_t>(known - reasons_.begin());
   if (known == reasons_.end()) reasons_.push_back(std::move(reason));
 }
 

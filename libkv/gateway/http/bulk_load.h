@@ -60,7 +60,8 @@ class BulkLoad {
   void rewind();
   Result<msg::ClientPut> put_of(const KeyValue& record, ClusterId cluster);
   void send_held();
-  void reject(size_t record, const Error& error);
+  /// `may_be_replaced` is false if no later line of its key will be sent.
+  void reject(const RecordOutline& record, const Error& error, bool may_be_replaced = true);
   bool is_refused_whole() const { return fatal_ && stored_ == 0 && !has_unknown_; }
 
   const Options options_;

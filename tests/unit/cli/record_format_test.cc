@@ -142,7 +142,7 @@ TEST(NulFormat, ReportsBadRecordsAndGoesOn) {
   EXPECT_EQ(back.reasons(),
             (std::vector<std::string>{
                 "2: the key is empty", "3: the key is over the limit of 8",
-                "4: the value is over the limit of 16 (set by KV_VALUE_BYTES_MAX)"}));
+                "4: the value is over the limit of 16 (KV_VALUE_BYTES_MAX changes it)"}));
 }
 
 // A pipe that broke within a value must not store its first half.
@@ -191,7 +191,7 @@ TEST(JsonLinesFormat, ReportsBadRecordsAndGoesOn) {
       {R"({"key":"a","value_b64":"!"})",
        R"("value_b64": base64 must be padded to a multiple of 4 characters)"},
       {R"({"key":"a","value":"12345678901234567"})",
-       "the value is over the limit of 16 (set by KV_VALUE_BYTES_MAX)"},
+       "the value is over the limit of 16 (KV_VALUE_BYTES_MAX changes it)"},
   };
   for (const auto& [line, reason] : faults) {
     const auto back = read(RecordFormat::json_lines, line + "\n{\"key\":\"b\",\"value\":\"\"}");
