@@ -74,7 +74,7 @@ microhttpd = dependency('libmicrohttpd')
 gnutls = dependency('gnutls')
 uring = dependency('liburing', version: '>=2.2', required: get_option('uring'))
 
-foreach header : ['msgpack.hpp', 'CLI/CLI.hpp', 'zmq.hpp', 'toml++/toml.h']
+foreach header : ['msgpack.hpp', 'CLI/CLI.hpp', 'zmq.hpp', 'toml++/toml.h', 'tsl/robin_map.h']
   if not compiler.has_header(header)
     error('the header ' + header + ' is missing; scripts/bootstrap installs what is needed')
   endif

@@ -1,7 +1,6 @@
 #include "libkv/model/register_ancestry.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "libkv/base/planted.h"
 
@@ -27,7 +26,10 @@ Ballot parent_ballot(const Record& held, Round round) {
 
 void RegisterAncestry::note(const Ballot& ballot, const Ballot& parent) {
   if (ballot.step != 0 || parent == Ballot() || parent >= ballot) return;
-  if (present_.size() >= kGenerationSize) earlier_ = std::exchange(present_, {});
+  if (present_.size() >= kGenerationSize) {
+    earlier_.swap(present_);
+    present_.clear();
+  }
   present_[ballot.draw] = {ballot.time, parent};
 }
 

@@ -13,8 +13,9 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <unordered_map>
 #include <vector>
+
+#include <tsl/robin_map.h>
 
 #include "libkv/model/ballot.h"
 #include "libkv/model/register.h"
@@ -43,7 +44,7 @@ class RegisterAncestry {
     uint64_t time = 0;  ///< Of the child's ballot.
     Ballot parent;
   };
-  using Links = std::unordered_map<uint64_t, Link>;  // By the child's draw. Never iterated.
+  using Links = tsl::robin_map<uint64_t, Link>;  // By the child's draw. Never iterated.
 
   const Ballot* parent_of(const Ballot& ballot) const;
 

@@ -29,7 +29,16 @@ Result<std::unique_ptr<Promises>> Promises::open(MetaStore& meta, Commit commit)
 Promises::Promises(uint64_t ceiling, Commit commit)
     : commit_(std::move(commit)),
       floor_(KV_PLANTED(forget_ceiling) ? 0 : ceiling),
-      ceiling_(ceiling) {}
+      ceiling_(ceiling) {
+  for (Named* named : {&recent_, &before_}) named->max_load_factor(0.75F);
+}
+
+/// The table grows if too many keys collide, so clients must not be able to choose such keys. The
+/// seed is an address, which differs between processes. No result depends on the table's order.
+size_t Promises::NameHash::operator()(const Name& name) const {
+  return hash64({reinterpret_cast<const char*>(&name.key), sizeof name.key},
+                reinterpret_cast<uintptr_t>(&kTable));
+}
 
 Promises::Name Promises::name_of(const PartitionKey& partition, KeyspaceId keyspace,
                                  BytesView key) {
@@ -51,7 +60,7 @@ Ballot Promises::earlier_promise(const Name& name) const {
 
 void Promises::bind(const Name& name, const Ballot& ballot) {
   const auto [entry, is_new] = recent_.try_emplace(name);
-  entry->second = std::max(is_new ? earlier_promise(name) : entry->second, ballot);
+  entry.value() = std::max(is_new ? earlier_promise(name) : entry->second, ballot);
   if (recent_.size() <= thresholds.recent_promises) return;
   for (const auto& [old, highest] : before_) {
     std::vector<Ballot>& places = together_[old.partition];
@@ -59,7 +68,8 @@ void Promises::bind(const Name& name, const Ballot& ballot) {
     Ballot& place = places[old.key.low % kPlaces];
     place = std::max(place, highest);
   }
-  before_ = std::exchange(recent_, {});
+  before_.swap(recent_);
+  recent_.clear();
 }
 
 void Promises::when_covered(uint64_t time, Then then) {

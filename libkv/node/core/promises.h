@@ -15,9 +15,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <unordered_map>
 #include <utility>
 #include <vector>
+
+#include <tsl/robin_map.h>
 
 #include "libkv/base/hash.h"
 #include "libkv/base/result.h"
@@ -56,9 +57,9 @@ class Promises {
  private:
   Promises(uint64_t ceiling, Commit commit);
   struct NameHash {
-    size_t operator()(const Name& name) const { return name.key.low; }
+    size_t operator()(const Name& name) const;
   };
-  using Named = std::unordered_map<Name, Ballot, NameHash>;
+  using Named = tsl::robin_map<Name, Ballot, NameHash>;
 
   Ballot earlier_promise(const Name& name) const;
   void raise(uint64_t time);
