@@ -91,20 +91,16 @@ void RunQueue::forget_runs() {
   planned_ = first_;
 }
 
-/// Returns true if the runs should wait for more requests. Without this, a reader that is hardly
-/// faster than the cluster sends short runs, which cost twice as much on nine members.
-bool RunQueue::gathers(Instant now) {
+/// Returns true if the oldest run should wait for more requests. Without this, a reader that is
+/// hardly faster than the cluster sends short runs, which cost twice as much on nine members.
+bool RunQueue::gathers(Instant now) const {
   constexpr Duration kGatherMax = 1s;
-  if (is_full()) {
-    gathering_since_.reset();
-    return false;
-  }
-  if (!gathering_since_) gathering_since_ = now;
-  return expects_more_ && now - *gathering_since_ < kGatherMax;
+  return expects_more_ && !is_full() && now - runs_.front().began.value_or(now) < kGatherMax;
 }
 
 std::optional<RunQueue::Next> RunQueue::next(Instant now) {
   if (runs_.empty()) return std::nullopt;
+  for (auto each = runs_.rbegin(); each != runs_.rend() && !each->began; ++each) each->began = now;
   Run& run = runs_.front();
   const bool continues_run = run.sent > 0;
   const bool is_get = !at(run.numbers[run.sent]).written_key;
@@ -115,7 +111,6 @@ std::optional<RunQueue::Next> RunQueue::next(Instant now) {
   if (!continues_run) close(run);
   const uint64_t number = run.numbers[run.sent++];
   if (run.sent == run.numbers.size()) runs_.pop_front();
-  if (runs_.empty()) gathering_since_.reset();
   --in_runs_;
   ++in_flight_;
   Entry& entry = at(number);

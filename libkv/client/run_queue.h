@@ -58,7 +58,7 @@ class RunQueue {
 
   explicit RunQueue(const Settings& settings) : settings_(settings) {}
   void set_bytes_max(size_t bytes) { settings_.bytes = bytes; }
-  /// While this is true, a run begins only if the queue is full, or has long failed to fill.
+  /// While this is true, a run begins only if the queue is full, or the run is a second old.
   void expect_more(bool does) { expects_more_ = does; }
 
   /// Returns true if reading further ahead would gain nothing, or take too much memory.
@@ -95,13 +95,14 @@ class RunQueue {
     std::vector<uint64_t> numbers = {};
     size_t bytes = 0;
     size_t sent = 0;
+    std::optional<Instant> began = {};  ///< The first call of next() after its first request.
   };
 
   Entry& at(uint64_t number) { return *entries_[number - first_]; }
   bool is_in(State state, uint64_t number) const;
   uint64_t end() const { return first_ + entries_.size(); }
   bool is_complete(const Run& run) const;
-  bool gathers(Instant now);
+  bool gathers(Instant now) const;
   void plan();
   void join_run(uint64_t number);
   void close(const Run& run);
@@ -120,8 +121,7 @@ class RunQueue {
   std::unordered_map<uint64_t, uint64_t> last_writes_;  ///< By the hash of their key.
   size_t size_ = 0, bytes_ = 0, in_runs_ = 0, in_flight_ = 0;
   bool has_seen_value_ = false, expects_more_ = false;
-  std::optional<Instant> gathering_since_;  ///< Since then it has had runs, and has not been full.
-  size_t reply_bytes_ = 0;                  ///< The expected size of a reply's values.
+  size_t reply_bytes_ = 0;  ///< The expected size of a reply's values.
   std::optional<std::pair<Answer, std::string>> refusal_;
 };
 

@@ -72,4 +72,14 @@ Session Session::over(AdminNetwork& network, ClientSettings settings,
   return session;
 }
 
+Result<ClusterId> Session::learn_cluster() {
+  if (!client_->cluster().is_none()) return client_->cluster();
+  msg::ClientGet get = request<msg::ClientGet>();
+  get.key = SharedBytes::copy_of("any key");
+  const msg::GetDone got = client_->get(std::move(get));
+  if (!client_->cluster().is_none()) return client_->cluster();
+  return fail(got.answer == Answer::denied ? ErrorKind::denied : ErrorKind::unavailable,
+              got.detail);
+}
+
 }  // namespace kv

@@ -33,6 +33,9 @@ class Session {
   const ClientSettings& settings() const { return settings_; }
   /// The cluster is known once it has answered a request.
   KeyspaceName origin() const { return {client_->cluster(), settings_.keyspace}; }
+  /// Returns the cluster's id. If no reply has shown it yet, it sends a get.
+  /// Errors: unavailable, denied.
+  Result<ClusterId> learn_cluster();
   void use_keyspace(std::string name) { settings_.keyspace = std::move(name); }
 
   /// A get, put or scan of this session's keyspace and timeout, its other fields unset.

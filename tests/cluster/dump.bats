@@ -301,6 +301,16 @@ PYTHON
   assert_exit 2 kv-put --config loader.toml --tsv --resume loaded <records
 }
 
+@test "--resume refuses its position in a cluster that was set up again" {
+  start_cluster 1 --partitions 4
+  printf 'a\t1\n' >records
+  kv-put --tsv --resume position --keep-position <records
+  kv-cluster down --purge
+  start_cluster 1 --partitions 4
+  assert_exit 2 kv-put --tsv --resume position <records
+  grep -q 'another keyspace or cluster' err
+}
+
 @test "--resume learns its keyspace after an outage at the start" {
   start_cluster 1 --partitions 4
   kv-cluster pause 1 kv-coordinator

@@ -151,8 +151,10 @@ class Restore {
       }
       begin(std::move(*key));
       // One window may get no further request for a long time.
-      gets_.hand_out();
-      puts_.hand_out();
+      if (figures_.read % 256 == 0) {
+        gets_.advance();
+        puts_.advance();
+      }
       KV_TRY(local_);
       if (lacks_keyspace_ || lacks_time_) return {};
       show_progress();
@@ -324,8 +326,7 @@ class Restore {
 
   void settle(uint64_t number) {
     const uint64_t more = settled_.settle(number);
-    for (uint64_t i = 0; resume_ && i < more; ++i)
-      note(resume_->settle_one(session_.clock().now()));
+    for (uint64_t i = 0; resume_ && i < more; ++i) note(resume_->settle_one());
   }
 
   void note(const Status& status) {

@@ -30,13 +30,16 @@ Status replace_file(const std::string& path, const std::string& text) {
   return files.rename(temporary, path);
 }
 
-/// Returns 0 if there is no such keyspace.
+/// Returns a hash of the cluster's id and the keyspace's, or 0 if there is no such keyspace.
+/// Clusters that were set up alike number their keyspaces alike.
 Result<uint64_t> keyspace_id_of(Session& session) {
   KV_ASSIGN(const Informed told, ask_first(session.client(), session.clock(), "keyspaces", Report(),
                                            session.settings().timeout));
-  for (const Report& keyspace : told.report.elements())
-    if (text_at(keyspace, {"name"}) == session.settings().keyspace)
-      return number_at(keyspace, {"id"});
+  for (const Report& keyspace : told.report.elements()) {
+    if (text_at(keyspace, {"name"}) != session.settings().keyspace) continue;
+    KV_ASSIGN(const ClusterId cluster, session.learn_cluster());
+    return hash64(cluster.to_hex(), number_at(keyspace, {"id"}));
+  }
   return 0;
 }
 
@@ -52,10 +55,11 @@ Result<std::unique_ptr<ResumeFile>> ResumeFile::open(const std::string& path, Se
   if (resume->keyspace_id_ != 0) {
     KV_ASSIGN(const uint64_t id, keyspace_id_of(session));
     if (id != resume->keyspace_id_)
-      return fail(ErrorKind::invalid,
-                  path +
-                      ": belongs to another keyspace, or the keyspace has been emptied or "
-                      "dropped since; nothing was done: remove this file to start again");
+      return fail(
+          ErrorKind::invalid,
+          path +
+              ": belongs to another keyspace or cluster, or the keyspace has been emptied or "
+              "dropped since; nothing was done: remove this file to start again");
   } else {
     resume->keyspace_id_ = keyspace_id_of(session).value_or(0);
   }
@@ -112,15 +116,16 @@ Status ResumeFile::note_read(uint64_t hash) {
                                       path_ + ".sum to resume at the saved position anyway");
 }
 
-Status ResumeFile::settle_one(Instant now) {
+Status ResumeFile::settle_one() {
   ++count_;
   if (!unsettled_.empty()) {
     settled_ = {count_, unsettled_.front()};
     unsettled_.pop_front();
   }
-  if (now < next_write_) return {};
-  next_write_ = now + 1s;
-  return save();
+  if (session_.clock().now() < next_write_) return {};
+  const Status saved = save();
+  next_write_ = session_.clock().now() + 1s;  // save() may have waited for the cluster.
+  return saved;
 }
 
 Status ResumeFile::save_if_idle(int input) {

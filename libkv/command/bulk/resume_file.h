@@ -19,8 +19,9 @@ namespace kv {
 /// taken up again; records settled since are then done twice, which is harmless.
 ///
 /// FILE.sum has a count, a hash of the keyspace and of that many records, the command's name,
-/// and the keyspace's id, by which another job is recognised. An emptied keyspace has a new id. The
-/// file is written after FILE, so its count is never the higher one.
+/// and a hash of the cluster's and the keyspace's ids, by which another job is recognised. An
+/// emptied keyspace has a new id. The file is written after FILE, so its count is never the higher
+/// one.
 class ResumeFile {
  public:
   /// A missing file means none. Writes it, so that one that cannot be written is an error here.
@@ -35,7 +36,7 @@ class ResumeFile {
   /// Call it for each record of the input, skipped or not, with a hash of the record.
   /// Errors: invalid (the skipped records are not those that were settled).
   Status note_read(uint64_t hash);
-  Status settle_one(Instant now);
+  Status settle_one();
   /// Saves the position unless the descriptor `input` becomes readable within a second.
   Status save_if_idle(int input);
   /// Writes the number now.

@@ -31,7 +31,7 @@ class Window {
     while (!pipeline_->has_room()) turn(100ms);
     tags_.push_back(std::move(tag));
     pipeline_->add(std::move(request), tag_bytes);
-    if (++added_ % kRequestsPerTurn == 0) turn({});
+    if (++added_ % kRequestsPerTurn == 0) advance();
   }
   /// Works until the descriptor can be read, or no request is left.
   void work_until_readable(int descriptor) {
@@ -52,16 +52,8 @@ class Window {
     pipeline_->expect_more(false);
     while (!empty()) turn(100ms);
   }
-  /// Passes on the replies that have come, without waiting. Returns true if there was any.
-  bool hand_out() {
-    const size_t before = tags_.size();
-    while (const std::optional<RunQueue::Done> done = pipeline_->take()) {
-      const Tag tag = std::move(tags_.front());
-      tags_.pop_front();
-      outcome_(tag, done->reply);
-    }
-    return tags_.size() < before;
-  }
+  /// Sends what is due, and passes on the replies that have come, without waiting.
+  void advance() { turn({}); }
   bool empty() const { return tags_.empty(); }
 
  private:
@@ -70,6 +62,16 @@ class Window {
     if (hand_out()) limit = {};
     client_.turn(limit, descriptor);
     hand_out();
+  }
+  /// Returns true if there was any reply.
+  bool hand_out() {
+    const size_t before = tags_.size();
+    while (const std::optional<RunQueue::Done> done = pipeline_->take()) {
+      const Tag tag = std::move(tags_.front());
+      tags_.pop_front();
+      outcome_(tag, done->reply);
+    }
+    return tags_.size() < before;
   }
 
   Client& client_;

@@ -168,17 +168,16 @@ class BulkPut {
             ": nothing was changed; give the same input, or remove this file to start again");
   }
 
-  /// Only a reply shows which cluster this is. In an outage, one request fails many records.
-  Status learn_cluster(const SharedBytes& key) {
-    if (session_.client().cluster().is_none() && figures_.read >= next_probe_) {
-      msg::ClientGet get = session_.request<msg::ClientGet>();
-      get.key = key;
-      const msg::GetDone got = session_.client().get(std::move(get));
-      probe_error_ = {got.answer == Answer::denied ? ErrorKind::denied : ErrorKind::unavailable,
-                      got.detail};
+  /// In an outage, one request fails many records.
+  Status learn_cluster() {
+    if (!session_.client().cluster().is_none()) return {};
+    if (figures_.read >= next_probe_) {
       next_probe_ = figures_.read + kRecordsPerProbe;
+      const Result<ClusterId> cluster = session_.learn_cluster();
+      if (cluster) return {};
+      probe_error_ = cluster.error();
     }
-    return session_.client().cluster().is_none() ? Status(fail(probe_error_)) : Status();
+    return fail(probe_error_);
   }
 
   WallTime cluster_time_at_start() {
@@ -205,7 +204,7 @@ class BulkPut {
       put.mode = PutMode::over_context;
       put.context = *options_.context;
     }
-    const Status knows_cluster = record.source ? learn_cluster(sent.key) : Status();
+    const Status knows_cluster = record.source ? learn_cluster() : Status();
     KV_TRY(fields_.apply(record, session_.client().cluster(), &put));
     sent.mode = put.mode;
     KV_TRY(knows_cluster);
@@ -266,7 +265,7 @@ class BulkPut {
 
   void settled() {
     if (!resume_ || is_stuck_) return;
-    if (const Status status = resume_->settle_one(session_.clock().now()); !status) note(status);
+    if (const Status status = resume_->settle_one(); !status) note(status);
   }
 
   void refuse(const Sent& sent, const std::string& reason, ExitCode code) {

@@ -69,14 +69,15 @@ TEST(RunQueue, ReadsAheadOnlyUntilTheOldestRunIsComplete) {
 TEST(RunQueue, ASparseStreamWaitsASecondAtMost) {
   RunQueue queue({});
   queue.expect_more(true);
-  for (const Instant start : {Instant(1h), Instant(2h)}) {
-    const uint64_t first = queue.add(put_of(std::to_string(queue.size())), 1);
-    EXPECT_EQ(runs_of(queue, start), "");
-    queue.add(put_of(std::to_string(queue.size())), 2);
-    EXPECT_EQ(runs_of(queue, start + 999ms), "");
-    EXPECT_EQ(runs_of(queue, start + 1s),
-              "|" + std::to_string(first) + "|" + std::to_string(first + 1));
-  }
+  const Instant start(1h);
+  queue.add(put_of("a"), 1);
+  EXPECT_EQ(runs_of(queue, start), "");
+  queue.add(put_of("b"), 2);
+  EXPECT_EQ(runs_of(queue, start + 500ms), "");
+  queue.add(put_of("c"), 1);
+  EXPECT_EQ(runs_of(queue, start + 999ms), "");
+  EXPECT_EQ(runs_of(queue, start + 1s), "|1 3");
+  EXPECT_EQ(runs_of(queue, start + 1500ms), "|2");
 }
 
 TEST(RunQueue, AWriteWaitsForTheLastOneOfItsKeyWithoutHoldingUpOthers) {
