@@ -98,7 +98,7 @@ follow() {
   local commands command host
   mapfile -t commands < <(
     awk -v title="## $2" '/^#/ { inside = $0 == title } /^ *```/ { fenced = !fenced } inside && !fenced && sub(/^    +/, "")' \
-      "$docs"/{installation,operations,troubleshooting,backups}.md | sed -e ':a' -e '/\\$/ { N; s/\\\n//; ba }' | sed -E "${3-}")
+      "$docs"/{installation,operations,troubleshooting,backups,upgrading}.md | sed -e ':a' -e '/\\$/ { N; s/\\\n//; ba }' | sed -E "${3-}")
   [[ ${#commands[@]} != 0 ]] || { echo "the recipe '$2' has no such commands" >&2; exit 1; }
   for command in "${commands[@]}"; do
     host=$1
