@@ -108,10 +108,12 @@ load redis_gateway
   assert_equal "$(cli set "$healthy:a" 1)" OK
   kv-cluster kill 4
   kv-cluster kill 5
-  redis-benchmark -p "$port" -c 4000 -r 1000000000 get "$unavailable:__rand_int__" >/dev/null 3>&- &
+  # Gets of one key would share a request. With one random number in a key, one run in 125 has such a pair.
+  redis-benchmark -p "$port" -c 4000 -r 1000000000 get "$unavailable:__rand_int__-__rand_int__" >/dev/null 3>&- &
   started+=($!)
   redis-benchmark -p "$port" -c 200 -r 1000000000 mget "$unavailable:"{1..16}:__rand_int__ >/dev/null 3>&- &
   started+=($!)
-  await 60 eval '[[ $(cli info stats) =~ kv_gets:([0-9]+).*kv_snapshots:200 ]] && ((BASH_REMATCH[1] >= 4000))'
+  await 60 eval '[[ $(cli info stats | tee stats) =~ kv_gets:([0-9]+).*kv_snapshots:200 ]] && ((BASH_REMATCH[1] >= 4000))' ||
+    fail "$(<stats)"
   assert_equal "$(timeout 60 redis-cli -p "$port" incr "$healthy:a")" 2
 }
