@@ -85,7 +85,8 @@ The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 
 *SIGTERM*, *SIGINT*
 	It takes no more requests, and finishes the open ones for at most two seconds. It answers the rest with _unavailable_, or
-	_unknown_ for a put that may have been stored, and exits 0.
+	_unknown_ for a put that may have been stored, and exits 0. A request that is still on its way is not left in doubt: its
+	client sends it to another coordinator. For that, the stop waits up to a second more for a client that has just connected.
 
 *SIGKILL*
 	This is safe at any moment. A put that a client resends elsewhere is stored once.

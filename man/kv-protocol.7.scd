@@ -162,6 +162,11 @@ _/usr/share/doc/kv/upgrading.md_ says which releases serve one cluster together.
 	A write may have been stored if any try went unanswered, or was answered _unknown_ or _io_. Otherwise it was stored only if a
 	try was answered _ok_.
 
+*A coordinator that stops*
+	A client may begin each frame with *FrameNumber*, with rising numbers. A coordinator that stops cleanly then sends the highest
+	number that it has read on that connection, and closes it. The requests of later frames count as refused, unless the client's
+	library sends them on its next connection, as libzmq does with queued frames until the socket is closed.
+
 # ANSWERS
 
 [[ *Code*
@@ -273,6 +278,7 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 22 Underway  id u64, time duration
 23 Traced    id u64, took duration,
              steps list of [member u16, what text, asked duration, answered duration, answer]
+29 FrameNumber  number u64
 ```
 
 _detail_ is an error message for the user, and is empty with _ok_, except in an incomplete page of a scan. A response's _epoch_ is
@@ -468,7 +474,7 @@ _ok_ means that the coordinator would refuse other requests too. _is\_degraded_ 
 cannot reach its own kv-node or kv-gossip, or half of its data centre's kv-nodes. _now_ is the current reading of _clock_. _requests_ is
 one more than the requests that it has received since its start, and _is\_saturated_ means that it is short of processor time.
 _suspect_ is the only member of its data centre whose link it finds bad, or 0. It returns up to 9,216 bytes of _padding_, with which
-a client can test its connection. A kv-node returns the _padding_ of a Hello. _passed\_over_ lists the members that are too slow
+a client can test its connection. A kv-node returns the _padding_ of a Hello. _skipped_ lists the members that are too slow
 to order ap puts, so a client should send such puts to the next replica.
 
 The ring lists the active members of the coordinator's data centre, and the keyspaces that the client may use. _placement_ is an
@@ -674,6 +680,7 @@ Coordinators send each other these messages. *TxnStep* is ignored if it comes fr
 25 TxnStep        id, keyspace, verb u8, intent, expected bytes, returns_value bool,
                   put [the fields of ClientPut] {, old_bytes_max u64}
 28 PauseTransactions  keyspace, resumes bool
+30 Stopping       sender u16, is_acknowledgement bool
 ```
 
 Coordinators and kv-repairs exchange these with kv-nodes:

@@ -10,6 +10,8 @@ namespace {
 constexpr uint64_t kKeptBlockBytes = 4u << 20;
 /// A stop waits so long for requests that are under way; the rest may be in doubt.
 constexpr kv::Duration kStopTimeout = std::chrono::seconds(2);
+/// It then waits so long for the first frames of clients that have just connected.
+constexpr kv::Duration kFirstFrameTimeout = std::chrono::seconds(1);
 
 kv::CoordinatorSettings settings_of(const kv::DaemonWorld& world) {
   kv::CoordinatorSettings settings;
@@ -38,6 +40,11 @@ class CoordinatorDaemon final : public kv::Daemon {
     kv::finish(
         loop, service_, clock_, kStopTimeout, [this] { return !service_.owes_answers(); },
         [this] { return service_.refused(); });
+    // Only a client that has sent a frame can be told that its later ones were not read.
+    loop.transport().stop_accepting();
+    for (const kv::Instant end = clock_.now() + kFirstFrameTimeout;
+         loop.transport().awaits_first_frame() && clock_.now() < end;)
+      loop.turn(service_, end - clock_.now());
     service_.abandon_all();
     loop.transport().close();
     return {};

@@ -294,6 +294,7 @@ struct Client::Receiver {
     count_answer();
     client.router_.on_routes(endpoint, std::move(routes), client.clock_.now());
   }
+  void on(msg::FrameNumber&& last_read) { client.on_closing(endpoint, last_read.number); }
   void count_answer() {
     size_t& unanswered = client.connections_[endpoint].unanswered;
     if (unanswered > 0) --unanswered;

@@ -193,8 +193,9 @@ class Client {
     size_t bytes = 0;
     bool is_watch = false;
     bool has_extended_try = false;
-    size_t last_endpoint = 0;  ///< Only set for puts, like the next field.
-    InlineVector<SentTry, 1> tries_without_deadline;
+    size_t last_endpoint = 0;  ///< Where its latest try was gathered, and in which frame.
+    uint64_t last_frame = 0;
+    InlineVector<SentTry, 1> tries_without_deadline;  ///< Only of a put.
   };
   struct Waiting {
     ClientMessage message;
@@ -234,6 +235,7 @@ class Client {
   void opened(size_t endpoint);
   void broken(size_t endpoint);
   void hung_up(size_t endpoint);
+  void on_closing(size_t endpoint, uint64_t last_read_frame);
   void fail_unsent(size_t endpoint);
   void resume(Instant now);
   void close_ended_connections(Instant now);

@@ -57,7 +57,6 @@ void Client::send(uint64_t number, ClientActions::ToCoordinator&& to) {
     Request& request = requests_.at(number);
     put->follows_extension = request.has_extended_try;
     if (put->extension > Duration::zero()) request.has_extended_try = true;
-    request.last_endpoint = to.endpoint;
     if (put->clock == 0 || !router_.knows_clock(to.endpoint))
       request.tries_without_deadline.push_back({to.endpoint, requests_.next_number()});
     // Such a try must not be left in a delayed frame when its request ends.
@@ -88,7 +87,9 @@ void Client::gather(uint64_t number, size_t endpoint, ClientMessage& message) {
   connection.gathered.push_back(number);
   ++connection.unanswered;
   gathered_at_ = endpoint;
-  std::visit([&](const auto& m) { connection.link.gather(m); }, message);
+  Request& request = requests_.at(number);
+  request.last_endpoint = endpoint;
+  request.last_frame = std::visit([&](const auto& m) { return connection.link.gather(m); }, message);
 }
 
 void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {
@@ -186,6 +187,18 @@ void Client::broken(size_t endpoint) {
   }
 }
 
+/// The coordinator has stopped without reading the later frames, so their requests count as unsent
+/// when the connection ends.
+void Client::on_closing(size_t endpoint, uint64_t last_read_frame) {
+  Connection& connection = connections_[endpoint];
+  connection.link.stop_writing();
+  connection.gathered = requests_.numbers();
+  std::erase_if(connection.gathered, [&](uint64_t number) {
+    const Request& request = requests_.at(number);
+    return request.last_endpoint != endpoint || request.last_frame <= last_read_frame;
+  });
+}
+
 /// The requests that are gathered or held for a connection were certainly not received.
 void Client::fail_unsent(size_t endpoint) {
   std::vector<uint64_t> numbers = std::exchange(connections_[endpoint].gathered, {});
@@ -232,11 +245,11 @@ void Client::flush_connections(bool may_delay) {
       next_wake_ = clock_.now();
       continue;
     }
-    if (!connections_[i].link.may_write()) {
-      receive_from(i);
-      next_wake_ = clock_.now();
-    }
     if (connections_[i].link.may_write()) connections_[i].gathered.clear();
+    connections_[i].link.write_ahead();
+    if (connections_[i].link.may_write()) continue;
+    receive_from(i);
+    next_wake_ = clock_.now();
     if (!connections_[i].link.flush()) broken(i);
   }
 }

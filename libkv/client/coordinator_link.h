@@ -63,9 +63,9 @@ class CoordinatorLink {
   /// Goes on with connecting. True: it has just become open, or has ceased to be stalled.
   Result<bool> advance();
 
-  /// Of an open one: for the next frame.
+  /// Of an open one: for the next frame. Returns that frame's number (msg::FrameNumber).
   template <typename Message>
-  void gather(const Message& message);
+  uint64_t gather(const Message& message);
   /// Writes what was gathered, as far as the socket takes it.
   Status flush();
   /// The same, but the next flush() reports a failure.
@@ -129,13 +129,16 @@ class CoordinatorLink {
   bool is_stalled_ = false;
   Instant moves_until_{};  ///< Bytes were last known to leave, or to be on their way, until then.
   FrameBuilder gathered_;
+  uint64_t last_frame_ = 0;    ///< It keeps rising across connections.
   std::deque<Frame> waiting_;  ///< For room in the link's buffer.
 };
 
 template <typename Message>
-void CoordinatorLink::gather(const Message& message) {
+uint64_t CoordinatorLink::gather(const Message& message) {
+  if (gathered_.empty()) gathered_.add(msg::FrameNumber{++last_frame_});
   gathered_.add(message);
   if (gathered_.bytes() >= thresholds.frame_bytes) waiting_.push_back(gathered_.take({}));
+  return last_frame_;
 }
 
 }  // namespace kv

@@ -112,6 +112,11 @@ struct CoordinatorService::Receiver {
   }
   void on(msg::ClientTxn&& request) const { service.arrive({from, client}, request, now); }
   void on(msg::GetRoutes&& request) const { service.send_routes(from, request, nullptr, now); }
+  void on(msg::FrameNumber&& frame) const { service.stop_notices_.on_frame(from, frame.number); }
+  void on(msg::Stopping&& notice) const {
+    if (notice.is_acknowledgement) return service.stop_notices_.on_acknowledged(notice.sender);
+    service.cp_.on_stopping(notice.sender, now);
+  }
   void on(msg::TxnStep&& step) const { service.begin_step(from, std::move(step), now); }
   void on(msg::PauseTransactions&& pause) const { service.pause_transactions(pause, now, true); }
   void on(msg::MintMade&& answer) const { service.route(std::move(answer), now); }
@@ -212,6 +217,7 @@ struct CoordinatorService::ClientReceiver {
     refusal.detail = std::move(*objection);
     receiver.service.outbox_.add(receiver.from, refusal);
   }
+  void on(msg::FrameNumber&& frame) const { receiver.on(msg::FrameNumber{frame}); }
   void on(msg::Hello&& hello) const { receiver.on(std::move(hello)); }
   void on_malformed(const Malformed& request) const { receiver.on_malformed(request); }
   void on(msg::Ask&& ask) const {
@@ -735,7 +741,14 @@ void CoordinatorService::end_of_turn(Instant now) {
   routing_.silence().expect_event_by(next_wake());
 }
 
+void CoordinatorService::take_no_more() {
+  takes_no_more_ = true;
+  admission_.stop();
+  stop_notices_.notify_coordinators(environment_.clock.now() + routing_.patience());
+}
+
 bool CoordinatorService::owes_answers() const {
+  if (stop_notices_.awaits_coordinators(environment_.clock.now())) return true;
   if (cp_.open() > 0 || transactions_.open() > 0 || admission_.waiting() > 0) return true;
   if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {
@@ -744,6 +757,7 @@ bool CoordinatorService::owes_answers() const {
 }
 
 void CoordinatorService::abandon_all() {
+  takes_no_more_ = true;
   admission_.stop();
   start_waiting();
   const Instant now = environment_.clock.now();
@@ -766,6 +780,7 @@ void CoordinatorService::abandon_all() {
   WatchDeskActions ended;
   watchers_.abandon_all(&ended);
   perform(ended);
+  stop_notices_.notify_clients();
   outbox_.flush();
 }
 

@@ -40,6 +40,7 @@
 #include "libkv/coordinator/read/scan_machine.h"
 #include "libkv/coordinator/request_stats.h"
 #include "libkv/coordinator/request_traces.h"
+#include "libkv/coordinator/stop_notices.h"
 #include "libkv/coordinator/wake_queue.h"
 #include "libkv/coordinator/watch_desk.h"
 #include "libkv/protocol/messages/detail_codes.h"
@@ -84,14 +85,11 @@ class CoordinatorService final : public LoopHandler {
   void end_of_turn(Instant now) override;
 
   /// Refuses new requests from now on, so that their clients turn to another coordinator.
-  void take_no_more() {
-    takes_no_more_ = true;
-    admission_.stop();
-  }
-  /// Returns true if a client waits for an answer.
+  void take_no_more();
+  /// Returns true if a client waits for an answer, or another coordinator may still send a request.
   bool owes_answers() const;
   uint64_t refused() const { return counters_.answers_refused; }
-  /// Answers what is still open, for a stop that finishes cleanly.
+  /// Answers what is still open, and tells the clients which of their requests have not arrived.
   void abandon_all();
 
   /// Returns false until the first cluster map has arrived.
@@ -203,6 +201,7 @@ class CoordinatorService final : public LoopHandler {
   MapWatch watch_;
   Routing routing_;
   NodeLinks nodes_{transport_, watch_, outbox_, routing_};
+  StopNotices stop_notices_{self_.number, transport_, watch_, outbox_};
   AdminDesk admin_;
   WakeQueue wakes_;
   std::unordered_map<uint64_t, Operation> operations_;  ///< Never iterated where order shows.

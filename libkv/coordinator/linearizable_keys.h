@@ -105,6 +105,7 @@ class LinearizableKeys {
 
   /// Returns the reply for the client if `reply` answers a request that was handed on.
   std::optional<Reply> on_reply(ClientReply reply) { return handover_.on_reply(std::move(reply)); }
+  void on_stopping(MemberNumber member, Instant now) { handover_.on_stopping(member, now); }
   /// Returns the replies for handed-on requests that have timed out.
   Replies on_tick(Instant now) { return handover_.on_tick(now); }
   /// Returns the requests that have waited for a change of their key's leader. Pass to resume().

@@ -41,6 +41,7 @@ room_sources += files(
   'request_stats.cc',
   'request_traces.cc',
   'role_check.cc',
+  'stop_notices.cc',
   'transactions.cc',
   'watch_desk.cc',
 )

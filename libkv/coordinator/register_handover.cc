@@ -41,9 +41,17 @@ std::optional<MemberNumber> RegisterHandover::leader_of(const Keyspace& keyspace
   const View& view = watch_.view();
   for (const Slot& slot : preference_list(*view.map, keyspace, key).slots) {
     if (slot.owner == self_) return std::nullopt;
-    if (is_live(slot.owner, now) && !routing_.has_bad_link(slot.owner)) return slot.owner;
+    if (is_live(slot.owner, now) && !routing_.has_bad_link(slot.owner) &&
+        !stopping_.contains(slot.owner))
+      return slot.owner;
   }
   return std::nullopt;
+}
+
+void RegisterHandover::on_stopping(MemberNumber member, Instant now) {
+  constexpr Duration kStopTimeMax = 4s;  // More than the waits in kv-coordinator's main.cc.
+  stopping_[member] = now + kStopTimeMax;
+  outbox_.add(watch_.coordinator(member), msg::Stopping{self_, true});
 }
 
 void RegisterHandover::begin(const std::string& name, Instant now) {
@@ -151,6 +159,9 @@ std::optional<RegisterHandover::Told> RegisterHandover::on_reply(ClientReply rep
 }
 
 std::vector<RegisterHandover::Told> RegisterHandover::on_tick(Instant now) {
+  std::erase_if(stopping_, [&](const auto& each) {
+    return now >= each.second || transport_.is_away(watch_.coordinator(each.first).peer);
+  });
   std::vector<Told> late;
   if (now < wake_) return late;
   wake_ = Instant::max();

@@ -31,6 +31,9 @@ class RegisterHandover {
   /// The member whose coordinator is to have the key's rounds. None: this one, or nobody is seen.
   std::optional<MemberNumber> leader_of(const Keyspace& keyspace, BytesView key, Instant now) const;
 
+  /// Hands nothing more on to the member's coordinator until that has stopped, and tells it so.
+  void on_stopping(MemberNumber member, Instant now);
+
   /// The key's requests are handed on for a moment, and while any of them is unanswered.
   void begin(const std::string& name, Instant now);
   bool is_contended(const std::string& name, Instant now) const;
@@ -86,6 +89,7 @@ class RegisterHandover {
   Routing& routing_;
   Outbox& outbox_;
   std::map<std::string, Instant> contended_;  ///< Until when.
+  std::map<MemberNumber, Instant> stopping_;  ///< By when each will have stopped.
   HandedKeys handed_keys_;
   std::vector<std::string> released_;  ///< The keys that have only held requests.
   size_t held_count_ = 0;

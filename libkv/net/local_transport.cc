@@ -65,13 +65,23 @@ LocalTransport::~LocalTransport() {
   close();
 }
 
-// The endpoints first: who takes over need not wait for our peers.
-void LocalTransport::close() {
+void LocalTransport::stop_accepting() {
   for (auto& [token, listener] : listeners_) {
     if (listener.watched) poller_.remove(listener.socket.fd());
     if (!is_shortcut(listener.endpoint)) unlink(listener.path.c_str());
   }
   listeners_.clear();
+}
+
+bool LocalTransport::awaits_first_frame() const {
+  return std::ranges::any_of(peers_, [](const auto& each) {
+    return each.second->is_inbound() && !each.second->has_spoken;
+  });
+}
+
+// The endpoints first: who takes over need not wait for our peers.
+void LocalTransport::close() {
+  stop_accepting();
   settle();
   linger();
   for (auto& [token, peer] : peers_) hang_up(*peer);
@@ -493,6 +503,7 @@ void LocalTransport::deliver(const PeerRef& peer, FrameHandler& handler, Instant
     if (!frame) return broken(peer);
     if (!*frame && !peer->link->is_writable()) return broken(peer);
     if (!*frame) break;
+    peer->has_spoken = true;
     ++frames;
     bytes += (*frame)->size();
     ++counters_.frames_received;

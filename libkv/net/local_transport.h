@@ -54,6 +54,9 @@ class LocalTransport final : public Transport {
   /// `poller` and `clock` must outlive it.
   LocalTransport(Poller& poller, Clock& clock, NetOptions options = {});
   ~LocalTransport() override;
+  /// See NetTransport.
+  void stop_accepting();
+  bool awaits_first_frame() const;
   /// Closes everything; waits at most the linger time for the last frames of open connections. The
   /// loop turns no more. May be called twice.
   void close();
@@ -111,6 +114,7 @@ class LocalTransport final : public Transport {
     std::unique_ptr<ZmtpConnection> link;  ///< Null in the pause after a failure.
     std::unique_ptr<KeyProof> proof;       ///< Of a shortcut, until the peer has given its own.
     bool is_open = false;
+    bool has_spoken = false;
     bool writes_watched = false;
     bool listed = false;        ///< In readable_.
     bool touched = false;       ///< In touched_.

@@ -61,7 +61,8 @@ void OpenConnections::dismiss(const ConnectionName& name) {
 uint64_t OpenConnections::let_in(const std::string& address) {
   const auto from = addresses_.find(address);
   if (from != addresses_.end()) from->second.let_in_up_to = last_number_;
-  return last_number_;
+  last_ticket_ = last_number_;
+  return last_ticket_;
 }
 
 void OpenConnections::on_message(const ConnectionName& name, uint64_t bytes) {

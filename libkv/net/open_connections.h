@@ -45,6 +45,10 @@ class OpenConnections {
   /// A connection of this address has passed its handshake. Returns its ticket, which is lower than
   /// the number of any connection that is opened later. REQUIRES: open() was called for it.
   uint64_t let_in(const std::string& address);
+  /// Returns true if a connection that may have been let in has sent no message yet.
+  bool awaits_first_message() const {
+    return !silent_.empty() && silent_.begin()->first <= last_ticket_;
+  }
   /// A whole message has come, which took at most so many bytes on the wire.
   void on_message(const ConnectionName& name, uint64_t bytes);
   /// Has the connection closed, if it is still open.
@@ -73,7 +77,7 @@ class OpenConnections {
   void release(const Connection& connection);
 
   const NetOptions& options_;
-  uint64_t last_number_ = 0;
+  uint64_t last_number_ = 0, last_ticket_ = 0;
   std::unordered_map<int, Connection> connections_;
   // These three leave out the dismissed connections.
   size_t open_ = 0;

@@ -57,9 +57,10 @@ void ZmqDoor::close() {
 
 void ZmqDoor::serve() {
   take_arrivals();
+  if (!questions_ || !questions_->is_open()) return;
+  if (accepts_ && !holds_handshakes_) return answer_questions();
   // Its descriptor stays readable until libzmq has been asked for something.
-  if (holds_handshakes_ && questions_->is_open()) has_message(questions_->socket);
-  if (questions_ && questions_->is_open() && !holds_handshakes_) answer_questions();
+  has_message(questions_->socket);
 }
 
 void ZmqDoor::hold_handshakes(bool holds) {

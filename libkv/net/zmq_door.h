@@ -40,6 +40,9 @@ class ZmqDoor {
   /// While this is set, no handshake ends. So one who floods and connects again cannot pile up
   /// messages in libzmq faster than they are taken.
   void hold_handshakes(bool holds);
+  /// Holds all handshakes for good.
+  void stop_accepting() { accepts_ = false; }
+  bool awaits_first_frame() const { return connections_.awaits_first_message(); }
   /// Takes what has come on its sockets.
   void serve();
   /// Takes what libzmq has told of connections up to now.
@@ -80,7 +83,7 @@ class ZmqDoor {
   Admission admission_;
   Instant next_look_ = Instant::max();
   uint64_t refused_ = 0;
-  bool holds_handshakes_ = false;
+  bool holds_handshakes_ = false, accepts_ = true;
 };
 
 }  // namespace kv

@@ -50,6 +50,9 @@ class ZmqTransport final : public Transport {
   explicit ZmqTransport(Poller& poller, NetOptions options = {});
   /// Closes everything; waits at most the linger time for the last frames to be written.
   ~ZmqTransport() override;
+  /// See NetTransport.
+  void stop_accepting() { door_.stop_accepting(); }
+  bool awaits_first_frame() const { return door_.awaits_first_frame() || !inbox_.empty(); }
   /// Ends the connections of those who have come in. The loop turns no more. May be called twice.
   void close_door() {
     sockets_.close(router_, options_.linger);

@@ -95,3 +95,15 @@ put_behind_link() {
 carried_to_member() {
   cut -d ' ' -f 1 carried
 }
+
+# start_hosts MEMBERS [OPTION…]: each member has its own address. client.toml names the first three.
+start_hosts() {
+  own_host
+  start_cluster "$@" --netns
+  (umask 077 && kv-access add shop --role write >printed.toml && : >client.toml)
+  sed "s|^endpoint = .*|endpoint = \"$(cut -d , -f 1-3 <<<"$KV_ENDPOINT")\"|" printed.toml >client.toml
+  kv-wait --settled --timeout 60s
+}
+
+# shellcheck disable=SC2034 # The tests use it.
+as_client=(env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG=client.toml KV_ALLOW_LOCAL_USERS=true)

@@ -3,20 +3,9 @@
 
 load networks
 
-# start_hosts MEMBERS [OPTION…]: each member has its own address. client.toml names the first three.
-start_hosts() {
-  own_host
-  start_cluster "$@" --netns
-  (umask 077 && kv-access add shop --role write >printed.toml && : >client.toml)
-  sed "s|^endpoint = .*|endpoint = \"$(cut -d , -f 1-3 <<<"$KV_ENDPOINT")\"|" printed.toml >client.toml
-  kv-wait --settled --timeout 60s
-}
-
 on_host() {
   nsenter -t "$host" -n "$@"
 }
-
-as_client=(env -u KV_ENDPOINT -u KV_KEY_FILE KV_CONFIG=client.toml KV_ALLOW_LOCAL_USERS=true)
 
 # counts gets|puts: prints how many have arrived at each member's coordinator.
 counts() {

@@ -213,6 +213,22 @@ struct TxnStep {
   static constexpr size_t kLaterFields = 1;
 };
 
+/// Numbers a client's frames, in rising order, and comes first in each. A coordinator that stops
+/// returns the highest number that it has read, as GOAWAY does in HTTP/2 (RFC 9113, section 6.8).
+/// The requests of later frames have had no effect, so the client can send them elsewhere.
+struct FrameNumber {
+  uint64_t number = 0;
+  KV_FIELDS(a)
+};
+
+/// Asks another coordinator to hand no more requests on to the sender. It acknowledges that on the
+/// connection that carries those requests, so none arrives after the acknowledgement.
+struct Stopping {
+  MemberNumber sender = 0;
+  bool is_acknowledgement = false;
+  KV_FIELDS(a, b)
+};
+
 /// Answered by GetDone.
 struct ClientGet {
   RequestId id = 0;

@@ -24,7 +24,8 @@ inline constexpr int kMessageNumber = 0;
   X(7, Envelope) X(8, Misaddressed)                                                      \
   X(16, ClientPut) X(17, PutDone) X(18, ClientGet) X(19, GetDone) X(20, ClientScan)      \
   X(21, ScanDone) X(22, Underway) X(23, Traced) X(24, ClientTxn) X(25, TxnStep)          \
-  X(26, GetRoutes) X(27, Routes) X(28, PauseTransactions)                                \
+  X(26, GetRoutes) X(27, Routes) X(28, PauseTransactions) X(29, FrameNumber)             \
+  X(30, Stopping)                                                                        \
   X(32, Mint) X(33, MintMade) X(34, MintDurable) X(35, Merge) X(36, Merged) X(37, Read)  \
   X(38, ReadDone) X(39, ScanPage) X(40, ScanPageDone) X(41, Owe) X(42, FindPut)          \
   X(43, PutFound) X(44, RegisterStep) X(45, RegisterTold) X(46, PollChanges)             \

@@ -2,6 +2,7 @@
 #include "libkv/client/client.h"
 
 #include <array>
+#include <atomic>
 #include <future>
 #include <map>
 
@@ -20,7 +21,10 @@ struct Answers {
   FrameBuilder told;
   std::vector<msg::ClientPut> puts;
   std::vector<msg::ClientGet> gets;
+  uint64_t last_frame = 0;
+  bool is_mute = false;
 
+  void on(const msg::FrameNumber& frame) { last_frame = frame.number; }
   void on(msg::ClientPut&& put) {
     msg::PutDone done;
     done.id = put.id;
@@ -57,7 +61,7 @@ void coordinate(int peer, Answers* answers, int frames = 1'000'000) {
     come.clear();
     FrameParser parser(frame);
     ASSERT_TRUE(parser.for_each(*answers));
-    if (!answers->told.empty())
+    if (!answers->told.empty() && !answers->is_mute)
       ScriptedServer::write_all(peer, message(std::string(answers->told.take({}).view())));
   }
 }
@@ -144,6 +148,30 @@ TEST_F(ClientTest, NothingWaitsBehindASilentCoordinator) {
   EXPECT_EQ(stored, 200u);
   EXPECT_LT(passed(), 100 * CoordinatorLink::kSilence)
       << "all of them pass it over at the same time";
+}
+
+TEST_F(ClientTest, OnlyTheWritesThatAStoppingCoordinatorHasReadAreInDoubt) {
+  std::atomic<bool> has_read = false;
+  silent.serve([&has_read](int peer) {
+    Answers unanswered;
+    unanswered.is_mute = true;
+    coordinate(peer, &unanswered, 1);
+    has_read = true;
+    ScriptedServer::read_exactly(peer, 1);  // The second frame has arrived, and stays unread.
+    FrameBuilder closing;
+    closing.add(msg::FrameNumber{unanswered.last_frame});
+    ScriptedServer::write_all(peer, message(std::string(closing.take({}).view())));
+  });
+  speak(other);
+  start({silent.endpoint(), other.endpoint()});
+  client->start(a_put(60s), [](const ClientReply&) {});
+  while (!has_read) client->turn(1ms);
+  EXPECT_EQ(client->put(a_put(60s)).answer, Answer::ok);
+  while (client->in_flight() > 0) client->turn(1s);
+  client.reset();
+  other.finish();
+  ASSERT_EQ(answers.puts.size(), 2U);
+  for (const msg::ClientPut& put : answers.puts) EXPECT_EQ(put.in_doubt, put.put.number == 1);
 }
 
 TEST_F(ClientTest, AWriteThatWasNeverSentIsUnavailable) {

@@ -93,6 +93,10 @@ class CoordinatorServiceTest : public ::testing::Test {
   void on(msg::RegisterStep&& step) { steps.push_back(step.id); }
   void on(msg::ClientPut&& put) { handed_on.push_back(put.id); }
   void on(msg::Merge&& merge) { merges.push_back(merge.id); }
+  void on(const msg::FrameNumber& last) { last_frames[receiver] = last.number; }
+  void on(const msg::Stopping& notice) {
+    (notice.is_acknowledgement ? stop_acknowledgements : stop_notices).push_back(receiver);
+  }
   void on(msg::Hello&&) { ++hellos; }
   void on(msg::FindPut&&) { ++searches; }
   void on(msg::Read&& read) { reads.push_back(read.id); }
@@ -115,6 +119,8 @@ class CoordinatorServiceTest : public ::testing::Test {
   size_t hellos = 0, searches = 0;
   std::vector<msg::RequestId> mints, merges, reads, asked, steps, handed_on;
   PeerId receiver = PeerId::none, minter = PeerId::none;  ///< Of the latest frame and mint.
+  std::vector<PeerId> stop_notices, stop_acknowledgements;
+  std::map<PeerId, uint64_t> last_frames;
   std::vector<msg::Told> answers;
   std::map<msg::RequestId, msg::PutDone> puts;
   std::map<msg::RequestId, msg::GetDone> gets;
@@ -319,6 +325,75 @@ TEST_F(CoordinatorServiceTest, ACpPutIsNotHandedOnWhileAnEarlierOneHasItsRoundsH
   tick_after({});
   put(4, 1);
   EXPECT_EQ(handed_on.size(), 1U);
+}
+
+TEST_F(CoordinatorServiceTest, NothingIsHandedOnToACoordinatorThatIsStopping) {
+  ring = testing::SmallRing(3, 3, 2, 2);
+  ring.map.keyspaces[0].kind = KeyspaceKind::cp;
+  self = 2;
+  start({});
+  const auto outbid_all = [this] {
+    for (const msg::RequestId id : std::exchange(steps, {})) {
+      msg::RegisterTold outbid;
+      outbid.id = id;
+      outbid.answer = Answer::conflict;
+      give(kNode, outbid);
+    }
+  };
+  const PeerId first = transport.connect("sim://kv-coordinator1");
+  give(kNode, msg::Stopping{1, false});
+  EXPECT_EQ(stop_acknowledgements, std::vector{first});
+  put(1, 1);
+  outbid_all();
+  EXPECT_TRUE(handed_on.empty());
+
+  // It has stopped, and started again.
+  transport.away = first;
+  tick_after(10ms);
+  transport.away.reset();
+  outbid_all();
+  EXPECT_EQ(handed_on.size(), 1U);
+}
+
+TEST_F(CoordinatorServiceTest, AStopWaitsForTheOtherCoordinatorsWithinThePatience) {
+  ring = testing::SmallRing(4, 3, 2, 2);
+  ring.map.keyspaces[0].kind = KeyspaceKind::cp;
+  start({});
+  transport.away = transport.connect("sim://kv-coordinator4");
+  service->take_no_more();
+  end_turn();
+  EXPECT_EQ(stop_notices.size(), 2U);
+  give(kNode, msg::Stopping{2, true});
+  EXPECT_TRUE(service->owes_answers());
+  give(kNode, msg::Stopping{3, true});
+  EXPECT_FALSE(service->owes_answers());
+
+  service->take_no_more();
+  EXPECT_TRUE(service->owes_answers());
+  scheduler.run_until(scheduler.now() + limits::patience_default);
+  EXPECT_FALSE(service->owes_answers());
+}
+
+TEST_F(CoordinatorServiceTest, AStopReturnsTheLastFrameNumberOfEachRecentClient) {
+  start({});
+  const PeerId forgotten{1000}, idle{1001};
+  uint64_t next_client = 2000;
+  const auto serve_others = [&] {
+    for (int i = 0; i < 20'000; ++i) give(PeerId{next_client++}, msg::FrameNumber{1});
+  };
+  give(forgotten, msg::FrameNumber{3});
+  serve_others();
+  give(idle, msg::FrameNumber{4});
+  give(kClient, msg::FrameNumber{5});
+  serve_others();
+  give(kClient, msg::FrameNumber{6});
+  service->abandon_all();
+  end_turn();
+  EXPECT_FALSE(last_frames.contains(forgotten));
+  EXPECT_EQ(last_frames[idle], 4U);
+  EXPECT_EQ(last_frames[kClient], 6U);
+  put(1, 1);
+  EXPECT_TRUE(mints.empty());
 }
 
 TEST_F(CoordinatorServiceTest, AStopAnswersTheRequestsOfGroups) {

@@ -91,6 +91,21 @@ TEST_P(EitherTransport, EchoesFramesOfAllSizes) {
   EXPECT_EQ(client.transport().counters().bytes_sent, client.transport().counters().bytes_received);
 }
 
+TEST_P(EitherTransport, AfterItStopsAcceptingItAwaitsTheFirstFrameOfThoseLetIn) {
+  TestLoop server;
+  ASSERT_TRUE(server.transport().bind(endpoint("s")));
+  EXPECT_FALSE(server.transport().awaits_first_frame());
+  PlainSocket early(ZMQ_DEALER, endpoint("s"));
+  ASSERT_TRUE(server.until([&] { return server.transport().awaits_first_frame(); }));
+  server.transport().stop_accepting();
+  PlainSocket late(ZMQ_DEALER, endpoint("s"));
+  late.send({"late"});
+  early.send({"early"});
+  ASSERT_TRUE(server.until([&] { return !server.transport().awaits_first_frame(); }));
+  ASSERT_EQ(server.handler.got.size(), 1U);
+  EXPECT_EQ(server.handler.got[0].bytes, "early");
+}
+
 TEST(NetTransport, ServesSeveralEndpointsTcpAmongThem) {
   const SocketDirectory directory;
   TestLoop server;
