@@ -56,8 +56,8 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
 
   // A member that is null counts as none: jq writes `{key, value, value_b64}` so.
   bool null() override {
-    if (depth_ == 0) return other();
-    if (depth_ == 1 && target_ != nullptr) members.note_null(name_);
+    if (depth_ != 1 || target_ == nullptr) return other();
+    members.note_null(name_);
     return true;
   }
   bool boolean(bool) override { return other(); }
@@ -74,13 +74,14 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     if (depth_ != 1) return true;
     target_ = members.find(name);
     name_ = name;
+    has_condition |= target_ == nullptr && (name == "if_absent" || name == "if_present" ||
+                                            name == "if_value" || name == "if_value_b64");
     return target_ == nullptr || target_ == &members.source || !target_->has_value() ||
            stop('"' + name + "\" stands twice");
   }
 
   bool string(string_t& text) override {
     if (depth_ == 0) return stop("not a JSON object");
-    note_condition();
     if (depth_ == 1 && target_ != nullptr) *target_ = std::move(text);
     return true;
   }
@@ -98,15 +99,9 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     if (reason.empty()) reason = std::move(why);
     return false;
   }
-  void note_condition() {
-    has_condition |= depth_ == 1 && target_ == nullptr &&
-                     (name_ == "if_absent" || name_ == "if_present" || name_ == "if_value" ||
-                      name_ == "if_value_b64");
-  }
   // Anything that is not a string.
   bool other(bool is_number = false) {
     if (depth_ == 0) return stop("not a JSON object");
-    note_condition();
     if (depth_ != 1 || target_ == nullptr || target_ == &members.source) return true;
     if (target_ == &members.expiry) {
       target_->emplace("not a string");  // Only a load that uses it refuses it.

@@ -173,7 +173,7 @@ END
   assert_exit 2 kv-put --jsonl <<<'{"key":"ann","if_absent":true,"value":0}'
   assert_exit 2 kv-del --jsonl <<<'{"key":"bob","if_value":"9"}'
   grep -q 'only a transaction' err
-  assert_exit 0 kv-put --jsonl <<<'{"key":"cy","if_value":null,"value":0}'
+  assert_exit 2 kv-put --jsonl <<<'{"key":"ann","if_value":null,"value":0}'
   expect 200 "$path" --data-binary $'{"key":"ann"}\n{"key":"bob"}'
   assert_equal "$(jq -sc 'map(.value)' body)" '["95","105"]'
   expect 400 "$path" --data-binary '{"key":"ann","vale":1}'
