@@ -84,9 +84,10 @@ The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 ; include daemon-readiness
 
 *SIGTERM*, *SIGINT*
-	It takes no more requests, and finishes the open ones for at most two seconds. It answers the rest with _unavailable_, or
-	_unknown_ for a put that may have been stored, and exits 0. A request that is still on its way is not left in doubt: its
-	client sends it to another coordinator. For that, the stop waits up to a second more for a client that has just connected.
+	It takes no more requests or changes of the cluster map, and finishes the open ones for at most two seconds. The rest end as
+	_unavailable_, or _unknown_ for a write that may have been stored. It tells kv's clients which requests it has not read, and they
+	send those elsewhere. For that, it waits until the other coordinators hand no more requests on to it, and up to a second
+	for the first request of a new connection. It exits 0 within four seconds.
 
 *SIGKILL*
 	This is safe at any moment. A put that a client resends elsewhere is stored once.

@@ -163,9 +163,9 @@ _/usr/share/doc/kv/upgrading.md_ says which releases serve one cluster together.
 	try was answered _ok_.
 
 *A coordinator that stops*
-	A client may begin each frame with *FrameNumber*, with rising numbers. A coordinator that stops cleanly then sends the highest
-	number that it has read on that connection, and closes it. The requests of later frames count as refused, unless the client's
-	library sends them on its next connection, as libzmq does with queued frames until the socket is closed.
+	*FrameNumber* is optional, but a client that uses it must begin every frame with it, with rising numbers. A coordinator that
+	stops cleanly then sends the highest number that it has read on that connection, and closes it. The requests of later frames
+	count as refused. With libzmq, also set ZMQ\_RECONNECT\_IVL to -1, or it may send those frames on its next connection.
 
 # ANSWERS
 

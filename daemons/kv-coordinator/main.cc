@@ -10,7 +10,7 @@ namespace {
 constexpr uint64_t kKeptBlockBytes = 4u << 20;
 /// A stop waits so long for requests that are under way; the rest may be in doubt.
 constexpr kv::Duration kStopTimeout = std::chrono::seconds(2);
-/// It then waits so long for the first frames of clients that have just connected.
+/// A stop then gives each new connection this much time to send its first frame.
 constexpr kv::Duration kFirstFrameTimeout = std::chrono::seconds(1);
 
 kv::CoordinatorSettings settings_of(const kv::DaemonWorld& world) {
@@ -42,9 +42,10 @@ class CoordinatorDaemon final : public kv::Daemon {
         [this] { return service_.refused(); });
     // Only a client that has sent a frame can be told that its later ones were not read.
     loop.transport().stop_accepting();
-    for (const kv::Instant end = clock_.now() + kFirstFrameTimeout;
-         loop.transport().awaits_first_frame() && clock_.now() < end;)
-      loop.turn(service_, end - clock_.now());
+    const kv::Instant end = clock_.now() + kFirstFrameTimeout;
+    while (clock_.now() < end &&
+           loop.transport().awaits_first_frame(clock_.now() - kFirstFrameTimeout))
+      loop.turn(service_, std::chrono::milliseconds(50));
     service_.abandon_all();
     loop.transport().close();
     return {};

@@ -146,9 +146,10 @@ class Client {
   /// *unknown*, either all changes are made or none; read the keys to find out which.
   msg::PutDone transact(msg::ClientTxn request);
 
-  /// Asks one coordinator's administration. The error says why there is no answer.
+  /// Asks one coordinator's administration. The error says why there is no answer. `is_unsent` is
+  /// set to true if no connection could be made.
   Result<msg::Told> ask(const Endpoint& endpoint, const std::string& verb, Report arguments,
-                        Duration timeout);
+                        Duration timeout, bool* is_unsent = nullptr);
   /// Pauses between two questions. Requests in flight do not advance meanwhile.
   void sleep(Duration time) const;
   AdminNetwork* admin_network() const { return options_.admin_network; }
@@ -193,7 +194,7 @@ class Client {
     size_t bytes = 0;
     bool is_watch = false;
     bool has_extended_try = false;
-    size_t last_endpoint = 0;  ///< Where its latest try was gathered, and in which frame.
+    size_t last_endpoint = 0;  ///< This and the next field locate the last gathered try.
     uint64_t last_frame = 0;
     InlineVector<SentTry, 1> tries_without_deadline;  ///< Only of a put.
   };

@@ -28,12 +28,13 @@ class AwaitedAnswer {
 }  // namespace
 
 Result<msg::Told> Client::ask(const Endpoint& endpoint, const std::string& verb, Report arguments,
-                              Duration timeout) {
+                              Duration timeout, bool* is_unsent) {
   if (AdminNetwork* network = admin_network())
     return std::move(network->ask({{endpoint, verb, std::move(arguments)}}, timeout).front());
   const Instant deadline = clock_.now() + timeout;
-  KV_ASSIGN(const auto link,
-            ZmtpConnection::connect(endpoint, clock_, deadline, {.curve = options_.keys}));
+  auto connected = ZmtpConnection::connect(endpoint, clock_, deadline, {.curve = options_.keys});
+  if (is_unsent != nullptr) *is_unsent = !connected;
+  KV_ASSIGN(const auto link, std::move(connected));
   msg::Ask ask{random_.next(), timeout, verb, std::move(arguments)};
   FrameBuilder builder;
   builder.add(ask);

@@ -89,7 +89,8 @@ void Client::gather(uint64_t number, size_t endpoint, ClientMessage& message) {
   gathered_at_ = endpoint;
   Request& request = requests_.at(number);
   request.last_endpoint = endpoint;
-  request.last_frame = std::visit([&](const auto& m) { return connection.link.gather(m); }, message);
+  request.last_frame =
+      std::visit([&](const auto& m) { return connection.link.gather(m); }, message);
 }
 
 void Client::hold(Request& request, ClientActions::ToCoordinator&& to) {

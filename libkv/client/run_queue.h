@@ -95,7 +95,7 @@ class RunQueue {
     std::vector<uint64_t> numbers = {};
     size_t bytes = 0;
     size_t sent = 0;
-    std::optional<Instant> began = {};  ///< The first call of next() after its first request.
+    std::optional<Instant> began = {};  ///< When next() first saw this run.
   };
 
   Entry& at(uint64_t number) { return *entries_[number - first_]; }

@@ -136,6 +136,8 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   }
   if (verb.needs >= Needs::serving && watch_.identity().is_displaced())
     return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
+  if (is_stopping_ && (ask.verb == "propose" || ask.verb == "keyspace-create"))
+    return tell(from, ask.id, Answer::busy, "this coordinator is stopping");
   if (verb.is_logged) log_.info("admin_change", {{"client", name_of(from)}, {"change", ask.verb}});
   (this->*verb.handler)(from, ask, now);
 }

@@ -44,6 +44,9 @@ class AdminDesk {
   void on_view(Instant now);
   void on_tick(Instant now);
   Instant next_wake() const;
+  /// Refuses further changes of the map.
+  void stop() { is_stopping_ = true; }
+  bool has_open_changes() const { return !changes_.empty(); }
 
  private:
   /// An answer that is put together from several.
@@ -117,6 +120,7 @@ class AdminDesk {
   std::map<msg::RequestId, uint64_t> gathering_of_;
   std::map<msg::RequestId, Change> changes_;
   uint64_t next_ = 1;
+  bool is_stopping_ = false;
   ReachCheck reach_{self_.number, clock_.now()};
 };
 

@@ -286,7 +286,8 @@ void CoordinatorService::on_frame(PeerId from, Frame frame, Instant) {
   const ClientAccess* access = watch_.map() && !key.empty() ? watch_.map()->client(key) : nullptr;
   const Receiver receiver{*this, from, now, TrafficStats::number_of(access)};
   if (admission_.discards_frame(from, now)) {
-    const size_t requests = FrameParser(frame).messages_left();
+    size_t requests = FrameParser(frame).messages_left();
+    if (requests > 0 && stop_notices_.numbers_its_frames(from)) --requests;
     counters_.busy += requests;
     return traffic_.note_discarded(receiver.client, requests, frame.size(), now);
   }
@@ -744,11 +745,13 @@ void CoordinatorService::end_of_turn(Instant now) {
 void CoordinatorService::take_no_more() {
   takes_no_more_ = true;
   admission_.stop();
+  admin_.stop();
   stop_notices_.notify_coordinators(environment_.clock.now() + routing_.patience());
 }
 
 bool CoordinatorService::owes_answers() const {
-  if (stop_notices_.awaits_coordinators(environment_.clock.now())) return true;
+  if (admin_.has_open_changes() || stop_notices_.awaits_coordinators(environment_.clock.now()))
+    return true;
   if (cp_.open() > 0 || transactions_.open() > 0 || admission_.waiting() > 0) return true;
   if (put_groups_.unanswered() > 0 || get_groups_.unanswered() > 0) return true;
   return std::any_of(operations_.begin(), operations_.end(), [](const auto& entry) {

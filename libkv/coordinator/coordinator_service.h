@@ -89,7 +89,7 @@ class CoordinatorService final : public LoopHandler {
   /// Returns true if a client waits for an answer, or another coordinator may still send a request.
   bool owes_answers() const;
   uint64_t refused() const { return counters_.answers_refused; }
-  /// Answers what is still open, and tells the clients which of their requests have not arrived.
+  /// Answers what is still open, and sends each client the number of its last frame that was read.
   void abandon_all();
 
   /// Returns false until the first cluster map has arrived.

@@ -11,10 +11,10 @@ bool StopNotices::is_connected(MemberNumber member) const {
          watch_.view().is_up(member, DaemonKind::coordinator);
 }
 
-void StopNotices::notify_coordinators(Instant until) {
+void StopNotices::notify_coordinators(Instant deadline) {
   const MapPointer& map = watch_.map();
   if (!map || !std::ranges::contains(map->keyspaces, KeyspaceKind::cp, &Keyspace::kind)) return;
-  awaited_until_ = until;
+  awaited_until_ = deadline;
   for (const MemberInfo& member : map->members) {
     if (member.number == self_ || !is_connected(member.number)) continue;
     outbox_.add(watch_.coordinator(member.number), msg::Stopping{self_, false});

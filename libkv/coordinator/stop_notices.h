@@ -24,13 +24,15 @@ class StopNotices {
   StopNotices(MemberNumber self, Transport& transport, MapWatch& watch, Outbox& outbox)
       : self_(self), transport_(transport), watch_(watch), outbox_(outbox) {}
 
-  void notify_coordinators(Instant until);
+  /// Their acknowledgements are awaited until the deadline.
+  void notify_coordinators(Instant deadline);
   void on_acknowledged(MemberNumber member) { unacknowledged_.erase(member); }
-  /// Returns true if a coordinator may still hand requests on, and `until` has not come.
+  /// Returns true if a coordinator may still hand requests on, and the deadline has not passed.
   bool awaits_coordinators(Instant now) const;
 
   /// Call it before any request of the frame is begun.
   void on_frame(PeerId client, uint64_t number);
+  bool numbers_its_frames(PeerId client) const { return last_frames_.contains(client); }
   /// REQUIRES: no further request will be begun.
   void notify_clients();
 

@@ -73,10 +73,9 @@ void LocalTransport::stop_accepting() {
   listeners_.clear();
 }
 
-bool LocalTransport::awaits_first_frame() const {
-  return std::ranges::any_of(peers_, [](const auto& each) {
-    return each.second->is_inbound() && !each.second->has_spoken;
-  });
+bool LocalTransport::awaits_first_frame(Instant since) const {
+  return std::ranges::any_of(
+      peers_, [since](const auto& each) { return each.second->silent_since > since; });
 }
 
 // The endpoints first: who takes over need not wait for our peers.
@@ -200,6 +199,7 @@ void LocalTransport::admit(const Listener& listener, StreamSocket socket) {
   if (!poller_.add(socket.fd(), peer->token)) return;
   peer->id = PeerId(kInboundPeerBit | peer->token);
   peer->endpoint = listener.endpoint;
+  peer->silent_since = clock_.now();
   peer->link = ZmtpConnection::accept(listener.endpoint, std::move(socket), clock_, link_options());
   peer->proof = proof_for(*peer);
   recency_.push_front(peer->token);
@@ -503,7 +503,7 @@ void LocalTransport::deliver(const PeerRef& peer, FrameHandler& handler, Instant
     if (!frame) return broken(peer);
     if (!*frame && !peer->link->is_writable()) return broken(peer);
     if (!*frame) break;
-    peer->has_spoken = true;
+    peer->silent_since.reset();
     ++frames;
     bytes += (*frame)->size();
     ++counters_.frames_received;

@@ -30,6 +30,7 @@
 #include <deque>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -56,7 +57,7 @@ class LocalTransport final : public Transport {
   ~LocalTransport() override;
   /// See NetTransport.
   void stop_accepting();
-  bool awaits_first_frame() const;
+  bool awaits_first_frame(Instant since) const;
   /// Closes everything; waits at most the linger time for the last frames of open connections. The
   /// loop turns no more. May be called twice.
   void close();
@@ -114,7 +115,7 @@ class LocalTransport final : public Transport {
     std::unique_ptr<ZmtpConnection> link;  ///< Null in the pause after a failure.
     std::unique_ptr<KeyProof> proof;       ///< Of a shortcut, until the peer has given its own.
     bool is_open = false;
-    bool has_spoken = false;
+    std::optional<Instant> silent_since;  ///< Set from its acceptance until its first frame.
     bool writes_watched = false;
     bool listed = false;        ///< In readable_.
     bool touched = false;       ///< In touched_.

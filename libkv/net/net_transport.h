@@ -35,14 +35,14 @@ class NetTransport final : public Transport {
   /// Listens at the shortcut of a TCP endpoint, too.
   Status bind_shortcut(const Endpoint& endpoint) { return local_.bind_shortcut(endpoint); }
 
-  /// Lets no further peer in, for good.
+  /// Stops accepting connections permanently.
   void stop_accepting() {
     local_.stop_accepting();
     zmq_.stop_accepting();
   }
-  /// Returns true if a peer that may have been let in has sent nothing yet.
-  bool awaits_first_frame() const {
-    return local_.awaits_first_frame() || zmq_.awaits_first_frame();
+  /// Returns true if a peer has connected after `since`, and has sent nothing yet.
+  bool awaits_first_frame(Instant since) const {
+    return local_.awaits_first_frame(since) || zmq_.awaits_first_frame(since);
   }
   /// Hangs up once what was sent is written. Peers hear of it now, and not when the process has
   /// ended: as little as can be is under way to it then. The loop turns no more.

@@ -5,10 +5,10 @@
 
 namespace kv {
 
-void OpenConnections::open(int descriptor, const std::string& address) {
+void OpenConnections::open(int descriptor, const std::string& address, Instant now) {
   close(descriptor);  // Its end was not heard of.
   const uint64_t number = ++last_number_;
-  connections_[descriptor] = {address, number};
+  connections_[descriptor] = {address, number, now};
   Address& from = addresses_[address];
   from.silent[number] = silent_[number] = descriptor;
   ++from.open;
@@ -63,6 +63,11 @@ uint64_t OpenConnections::let_in(const std::string& address) {
   if (from != addresses_.end()) from->second.let_in_up_to = last_number_;
   last_ticket_ = last_number_;
   return last_ticket_;
+}
+
+bool OpenConnections::awaits_first_message(Instant since) const {
+  const auto later = silent_.upper_bound(last_ticket_);
+  return later != silent_.begin() && connections_.at(std::prev(later)->second).opened_at > since;
 }
 
 void OpenConnections::on_message(const ConnectionName& name, uint64_t bytes) {

@@ -37,7 +37,7 @@ class OpenConnections {
   /// `options` must outlive it.
   explicit OpenConnections(const NetOptions& options) : options_(options) {}
 
-  void open(int descriptor, const std::string& address);
+  void open(int descriptor, const std::string& address, Instant now = {});
   void close(int descriptor);
   enum class State { open, dismissed, closed };
   State state(const ConnectionName& name) const;
@@ -45,10 +45,8 @@ class OpenConnections {
   /// A connection of this address has passed its handshake. Returns its ticket, which is lower than
   /// the number of any connection that is opened later. REQUIRES: open() was called for it.
   uint64_t let_in(const std::string& address);
-  /// Returns true if a connection that may have been let in has sent no message yet.
-  bool awaits_first_message() const {
-    return !silent_.empty() && silent_.begin()->first <= last_ticket_;
-  }
+  /// Returns true if a connection was opened after `since`, may have been let in, and is silent.
+  bool awaits_first_message(Instant since) const;
   /// A whole message has come, which took at most so many bytes on the wire.
   void on_message(const ConnectionName& name, uint64_t bytes);
   /// Has the connection closed, if it is still open.
@@ -63,7 +61,8 @@ class OpenConnections {
   using ByAge = std::map<uint64_t, int>;
   struct Connection {
     std::string address;
-    uint64_t number = 0;          ///< Rises with each connection.
+    uint64_t number = 0;  ///< Rises with each connection.
+    Instant opened_at{};
     uint64_t finished_bytes = 0;  ///< Of whole messages.
     bool has_spoken = false;
     bool is_dismissed = false;

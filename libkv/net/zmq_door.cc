@@ -78,7 +78,8 @@ void ZmqDoor::take_arrivals() {
       connections_.close(event->value);
       on_end_(event->value);
     } else if (const std::string address = peer_address(event->value); !address.empty()) {
-      connections_.open(event->value, address);
+      connections_.open(event->value, address,
+                        Instant(std::chrono::steady_clock::now().time_since_epoch()));
       if (next_look_ == Instant::max()) next_look_ = Instant();
     }
     if (count % kEventsPerBatch == 0) close_dismissed();

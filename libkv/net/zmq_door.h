@@ -40,9 +40,9 @@ class ZmqDoor {
   /// While this is set, no handshake ends. So one who floods and connects again cannot pile up
   /// messages in libzmq faster than they are taken.
   void hold_handshakes(bool holds);
-  /// Holds all handshakes for good.
+  /// Leaves all further handshakes unanswered.
   void stop_accepting() { accepts_ = false; }
-  bool awaits_first_frame() const { return connections_.awaits_first_message(); }
+  bool awaits_first_frame(Instant since) const { return connections_.awaits_first_message(since); }
   /// Takes what has come on its sockets.
   void serve();
   /// Takes what libzmq has told of connections up to now.

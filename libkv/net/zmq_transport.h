@@ -52,7 +52,9 @@ class ZmqTransport final : public Transport {
   ~ZmqTransport() override;
   /// See NetTransport.
   void stop_accepting() { door_.stop_accepting(); }
-  bool awaits_first_frame() const { return door_.awaits_first_frame() || !inbox_.empty(); }
+  bool awaits_first_frame(Instant since) const {
+    return door_.awaits_first_frame(since) || !inbox_.empty();
+  }
   /// Ends the connections of those who have come in. The loop turns no more. May be called twice.
   void close_door() {
     sockets_.close(router_, options_.linger);

@@ -66,3 +66,26 @@ has_succeeded() {
   assert_equal "$(<failed)" ''
   assert_equal "$(kv-get bob)" "$(wc -l <transfers)"
 }
+
+create_keyspace_and_client() {
+  kv-keyspace create "space$1" && kv-access add "client$1" --role read
+}
+
+@test "changes of the cluster map succeed while their coordinator stops" {
+  start_cp_hosts 4
+  local round pid commands each
+  for round in {1..6}; do
+    pid=$(kv-cluster pids | awk '$1 == 1 && $2 == "kv-coordinator" { print $3 }')
+    commands=()
+    for each in a b c; do
+      create_keyspace_and_client "$round$each" >/dev/null 3>&- &
+      commands+=($!)
+    done
+    # The other commands are now at any point of their work.
+    await 60 grep -q "keyspace space${round}. created" "$KV_CLUSTER_DIR/member-1/kv-coordinator.log"
+    kill "$pid"
+    for each in "${commands[@]}"; do wait "$each"; done
+    kv-cluster restart 1 kv-coordinator
+    kv-wait --settled --timeout 60s
+  done
+}

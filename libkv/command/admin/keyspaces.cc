@@ -62,18 +62,19 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
       limits::copies_max_of_release_6)
     KV_TRY(check_releases(client, clock, timeout));
   const Instant deadline = clock.now() + timeout;
-  // First somebody who answers: then only the change itself can be lost without a word.
-  KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
-  const Report arguments = arguments_of(keyspace);
-  const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
-                        allowance_for_map(number_at(first.report, {"partitions"}));
-  const Result<msg::Told> told = client.ask(first.endpoint, "keyspace-create", arguments, left);
-  if (!told)
-    return fail(ErrorKind::unknown, "the keyspace may have been created: " + told.error().what);
-  if (told->answer != Answer::ok) return fail(error_of_change(told->answer, told->detail));
-  const uint64_t epoch = number_at(told->report, {"epoch"});
-  wait_for_map(client, clock, first, epoch, timeout, messages);
-  return keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout);
+  for (;; client.sleep(kChangeRetryInterval)) {
+    // The change goes to a coordinator that has just answered, as silence would leave it in doubt.
+    KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
+    const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
+                          allowance_for_map(number_at(first.report, {"partitions"}));
+    KV_ASSIGN(const msg::Told told,
+              ask_for_change(client, {first.endpoint, "keyspace-create", arguments_of(keyspace)},
+                             left, "the keyspace may have been created"));
+    if (told.answer == Answer::busy && clock.now() < deadline) continue;
+    if (told.answer != Answer::ok) return fail(error_of_change(told.answer, told.detail));
+    wait_for_map(client, clock, first, number_at(told.report, {"epoch"}), timeout, messages);
+    return keyspace_after_change(client, clock, first.endpoint, keyspace.name, timeout);
+  }
 }
 
 Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace& keyspace,

@@ -10,11 +10,15 @@
 
 namespace kv {
 
-namespace {
-
-constexpr Duration kRetryInterval = 50ms;
-
-}  // namespace
+Result<msg::Told> ask_for_change(Client& client, const Question& change, Duration timeout,
+                                 const std::string& doubt) {
+  bool is_unsent = false;
+  Result<msg::Told> told =
+      client.ask(change.endpoint, change.verb, change.arguments, timeout, &is_unsent);
+  if (told) return told;
+  if (is_unsent) return msg::Told{0, Answer::busy, told.error().what, {}};
+  return fail(ErrorKind::unknown, doubt + ": " + told.error().what);
+}
 
 Result<HeldMap> held_map(Session& session, bool may_be_old) {
   const Report arguments = may_be_old ? Report::object().set("may_be_old", true) : Report();
@@ -33,15 +37,16 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     KV_ASSIGN(const ClusterMap next, change(held.map));
     const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms) +
                           allowance_for_map(next.partitions());
-    const Result<msg::Told> told = session.client().ask(
+    const Question proposal{
         held.endpoint, "propose",
-        Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities), left);
-    if (!told)
-      return fail(ErrorKind::unknown, "the change may have been made: " + told.error().what);
-    if (told->answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};
-    if (told->answer != Answer::conflict || session.clock().now() >= deadline)
-      return fail(error_of_change(told->answer, told->detail));
-    session.client().sleep(kRetryInterval);
+        Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities)};
+    KV_ASSIGN(const msg::Told told,
+              ask_for_change(session.client(), proposal, left, "the change may have been made"));
+    if (told.answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};
+    const bool may_retry = told.answer == Answer::conflict || told.answer == Answer::busy;
+    if (!may_retry || session.clock().now() >= deadline)
+      return fail(error_of_change(told.answer, told.detail));
+    session.client().sleep(kChangeRetryInterval);
     KV_ASSIGN(held, held_map(session));
   }
 }

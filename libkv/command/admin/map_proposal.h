@@ -27,6 +27,14 @@ inline Duration allowance_for_map(uint64_t partitions) {
   return std::chrono::milliseconds(partitions);
 }
 
+/// The pause before a change that was answered *busy* or *conflict* is asked for again.
+inline constexpr Duration kChangeRetryInterval = 50ms;
+
+/// Sends a verb that changes the map. If it could not be sent, the answer is *busy*, as from a
+/// coordinator that is stopping. Errors: unknown, whose text begins with `doubt`.
+Result<msg::Told> ask_for_change(Client& client, const Question& change, Duration timeout,
+                                 const std::string& doubt);
+
 struct MapChanged {
   Epoch epoch = 0;
   Endpoint proposer;  ///< The coordinator that had it agreed on.

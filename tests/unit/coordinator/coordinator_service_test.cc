@@ -374,6 +374,19 @@ TEST_F(CoordinatorServiceTest, AStopWaitsForTheOtherCoordinatorsWithinThePatienc
   EXPECT_FALSE(service->owes_answers());
 }
 
+TEST_F(CoordinatorServiceTest, AStopWaitsForAnOpenChangeOfTheMapAndRefusesOthers) {
+  start({});
+  const Report wanted = Report::object().set("name", "new");
+  give(kClient, msg::Ask{1, 5s, "keyspace-create", wanted});
+  service->take_no_more();
+  give(kClient, msg::Ask{2, 5s, "keyspace-create", wanted});
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_EQ(answers[0].answer, Answer::busy) << answers[0].detail;
+  EXPECT_TRUE(service->owes_answers());
+  tick_after(5s);
+  EXPECT_FALSE(service->owes_answers());
+}
+
 TEST_F(CoordinatorServiceTest, AStopReturnsTheLastFrameNumberOfEachRecentClient) {
   start({});
   const PeerId forgotten{1000}, idle{1001};

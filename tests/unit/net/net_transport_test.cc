@@ -94,14 +94,17 @@ TEST_P(EitherTransport, EchoesFramesOfAllSizes) {
 TEST_P(EitherTransport, AfterItStopsAcceptingItAwaitsTheFirstFrameOfThoseLetIn) {
   TestLoop server;
   ASSERT_TRUE(server.transport().bind(endpoint("s")));
-  EXPECT_FALSE(server.transport().awaits_first_frame());
+  const Instant began = server.clock.now();
+  const auto awaits = [&] { return server.transport().awaits_first_frame(began); };
+  EXPECT_FALSE(awaits());
   PlainSocket early(ZMQ_DEALER, endpoint("s"));
-  ASSERT_TRUE(server.until([&] { return server.transport().awaits_first_frame(); }));
+  ASSERT_TRUE(server.until(awaits));
+  EXPECT_FALSE(server.transport().awaits_first_frame(server.clock.now())) << "it is too old";
   server.transport().stop_accepting();
   PlainSocket late(ZMQ_DEALER, endpoint("s"));
   late.send({"late"});
   early.send({"early"});
-  ASSERT_TRUE(server.until([&] { return !server.transport().awaits_first_frame(); }));
+  ASSERT_TRUE(server.until([&] { return !awaits(); }));
   ASSERT_EQ(server.handler.got.size(), 1U);
   EXPECT_EQ(server.handler.got[0].bytes, "early");
 }
