@@ -85,8 +85,8 @@ The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 
 *SIGTERM*, *SIGINT*
 	It takes no more requests or changes of the cluster map, and finishes the open ones for at most two seconds. The rest end as
-	_unavailable_, or _unknown_ for a write that may have been stored. It tells kv's clients which requests it has not read, and they
-	send those elsewhere. For that, it waits until the other coordinators hand no more requests on to it, and up to a second
+	_unavailable_, or _unknown_ for a write or change that may have been made. It tells kv's clients which requests it has not read, and they
+	send those elsewhere. Before it closes, it waits until the other coordinators hand no more requests on to it, and up to a second
 	for the first request of a new connection. It exits 0 within four seconds.
 
 *SIGKILL*

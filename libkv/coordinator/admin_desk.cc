@@ -127,6 +127,7 @@ void AdminDesk::finish(const Change& change, Answer answer, std::string detail, 
 void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   const Verb& verb = verb_named(ask.verb);
   if (verb.needs >= Needs::map) {
+    if (is_stopping_) return tell(from, ask.id, Answer::busy, "this coordinator is stopping");
     if (!watch_.map()) return tell(from, ask.id, Answer::no_map, kNoMapYet);
     // A member that has left gets no newer maps. The sender may only want to know that it has left.
     if (watch_.map()->member(self_.number) == nullptr &&
@@ -136,8 +137,6 @@ void AdminDesk::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
   }
   if (verb.needs >= Needs::serving && watch_.identity().is_displaced())
     return tell(from, ask.id, Answer::no_map, watch_.identity().why_displaced(now));
-  if (is_stopping_ && (ask.verb == "propose" || ask.verb == "keyspace-create"))
-    return tell(from, ask.id, Answer::busy, "this coordinator is stopping");
   if (verb.is_logged) log_.info("admin_change", {{"client", name_of(from)}, {"change", ask.verb}});
   (this->*verb.handler)(from, ask, now);
 }

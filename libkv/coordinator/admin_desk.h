@@ -44,7 +44,7 @@ class AdminDesk {
   void on_view(Instant now);
   void on_tick(Instant now);
   Instant next_wake() const;
-  /// Refuses further changes of the map.
+  /// Refuses all further verbs that need the map, so that commands turn to another coordinator.
   void stop() { is_stopping_ = true; }
   bool has_open_changes() const { return !changes_.empty(); }
 

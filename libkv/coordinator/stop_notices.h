@@ -24,7 +24,7 @@ class StopNotices {
   StopNotices(MemberNumber self, Transport& transport, MapWatch& watch, Outbox& outbox)
       : self_(self), transport_(transport), watch_(watch), outbox_(outbox) {}
 
-  /// Their acknowledgements are awaited until the deadline.
+  /// Tells the other coordinators of the stop. They have until the deadline to acknowledge it.
   void notify_coordinators(Instant deadline);
   void on_acknowledged(MemberNumber member) { unacknowledged_.erase(member); }
   /// Returns true if a coordinator may still hand requests on, and the deadline has not passed.

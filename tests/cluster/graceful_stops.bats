@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A coordinator that stops on SIGTERM leaves no write in doubt. The clients use TCP and their own key.
+# A coordinator that stops on SIGTERM leaves no write in doubt.
 
 load networks
 
@@ -75,7 +75,7 @@ create_keyspace_and_client() {
   start_cp_hosts 4
   local round pid commands each
   for round in {1..6}; do
-    pid=$(kv-cluster pids | awk '$1 == 1 && $2 == "kv-coordinator" { print $3 }')
+    pid=$(pid_of 1 coordinator)
     commands=()
     for each in a b c; do
       create_keyspace_and_client "$round$each" >/dev/null 3>&- &

@@ -50,8 +50,11 @@ Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoin
                                      const std::string& name, Duration timeout) {
   const Result<msg::Told> told = client.ask(proposer, "keyspaces", Report(), timeout);
   if (told && told->answer == Answer::ok) return keyspace_of(told->report, name);
-  KV_ASSIGN(const Report all, list_keyspaces(client, clock, timeout));
-  return keyspace_of(all, name);
+  const Result<Report> all = list_keyspaces(client, clock, timeout);
+  if (all) return keyspace_of(*all, name);
+  // *Unavailable* would claim that nothing was changed.
+  return fail(ErrorKind::unknown,
+              "keyspace " + name + " is as requested, but cannot be shown: " + all.error().what);
 }
 
 }  // namespace
@@ -65,7 +68,7 @@ Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspac
   for (;; client.sleep(kChangeRetryInterval)) {
     // The change goes to a coordinator that has just answered, as silence would leave it in doubt.
     KV_ASSIGN(const Informed first, ask_first(client, clock, "cluster", Report(), timeout));
-    const Duration left = std::max<Duration>(deadline - clock.now(), 1ms) +
+    const Duration left = time_for_change(deadline - clock.now(), timeout) +
                           allowance_for_map(number_at(first.report, {"partitions"}));
     KV_ASSIGN(const msg::Told told,
               ask_for_change(client, {first.endpoint, "keyspace-create", arguments_of(keyspace)},

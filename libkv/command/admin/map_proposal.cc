@@ -35,8 +35,9 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
   const Instant deadline = session.clock().now() + session.settings().timeout;
   for (;;) {
     KV_ASSIGN(const ClusterMap next, change(held.map));
-    const Duration left = std::max<Duration>(deadline - session.clock().now(), 1ms) +
-                          allowance_for_map(next.partitions());
+    const Duration left =
+        time_for_change(deadline - session.clock().now(), session.settings().timeout) +
+        allowance_for_map(next.partitions());
     const Question proposal{
         held.endpoint, "propose",
         Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities)};

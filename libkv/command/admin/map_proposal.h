@@ -2,6 +2,7 @@
 // here, and the voters agree on it.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <vector>
 
@@ -29,6 +30,11 @@ inline Duration allowance_for_map(uint64_t partitions) {
 
 /// The pause before a change that was answered *busy* or *conflict* is asked for again.
 inline constexpr Duration kChangeRetryInterval = 50ms;
+
+/// Returns the time for one try. A late one gets more than is left, or it would end in doubt.
+inline Duration time_for_change(Duration left, Duration timeout) {
+  return std::max(left, std::min<Duration>(timeout, 1s));
+}
 
 /// Sends a verb that changes the map. If it could not be sent, the answer is *busy*, as from a
 /// coordinator that is stopping. Errors: unknown, whose text begins with `doubt`.

@@ -6,6 +6,7 @@ unit_tests += {'command': files(
   'admin/admin_word_test.cc',
   'admin/disk_reading_test.cc',
   'admin/keyspace_plan_test.cc',
+  'admin/map_proposal_test.cc',
   'admin/map_wait_test.cc',
   'admin/member_change_test.cc',
   'admin/move_time_test.cc',
