@@ -15,21 +15,18 @@ last, and after a failure the next. With routing, it learns the ring, and sends 
 then outlives the listed members, although its next start needs one. Routing is on if the endpoints come from a settings file,
 and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* overrides that.
 
-*Load.* A client with few requests in flight keeps two connections, and prefers its own host. A busier one uses up to 128 members,
-as far as it can reach them, and may delay a request by 10 ms to fill a frame.
+*Load.* A client prefers its own host. A busy one uses up to 128 members, and may delay a request by 10 ms to fill a frame.
 
-*One key.* While a put is in flight, the client sends later requests for its key to the same coordinator. For a second after an ap
-put, it does that for the key's puts, and for gets with their own R, unless that coordinator is slow or fails. Pipelines send each
-partition's records together, but keep the order of each key's writes, and of their output.
+*One key.* Requests follow their key's puts in flight to the same coordinator. For a second after an ap put, so do puts, and gets
+with their own R, unless that coordinator is slow or fails. Pipelines keep the order of each key's writes, and of their output.
 
 *Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
-recovery. ap puts skip it while two coordinators find it ten times slower than the others, and slower than 20 ms. That lasts at
-least ten seconds, and longer after a relapse. It still gets every write. Puts in an lww
-keyspace keep waiting for it, because a replica whose clock is behind could lose them.
+recovery. ap puts skip one that is ten times slower, and slower than 20 ms, for at least ten seconds. It still gets every write.
+Puts in an lww keyspace wait for it, because a replica whose clock is behind could lose them.
 
-*Failures.* A client leaves a silent coordinator within a fraction of a second, and sends its pending gets and puts elsewhere after
-a third of their timeout. A transaction that writes is never sent twice, so it ends as _unknown_. So does a strict or cp put if
-the silent member may have stored it.
+*Failures.* A client leaves a silent coordinator within a second, and sends its pending gets and puts elsewhere after a third of
+their timeout. A transaction that writes then ends as _unknown_, as does a strict or cp put that may have been stored. A clean stop
+leaves no such doubt (*kv-coordinator*(8)).
 
 *Data centres.* A client uses the data centre of the first listed coordinator that serves it, because _local-quorum_ means the
 coordinator's. If a request fails there, or no coordinator there answers, it tries the listed ones. If another data centre serves
@@ -60,17 +57,15 @@ Daemons reconnect by themselves.
 Round trips may take up to two seconds. Give commands a timeout of at least twelve round trips.
 
 A link may lose only some packets, or only large ones, as with a wrong MTU. Coordinators, and clients with routing, then avoid the
-member until it has answered several large probes, and *kv-status*(1) names it. Writes still go to every replica, keep their order,
-and wait for it as long as usual before they use a fallback. A command that makes a single request may not know of a bad link, and its write may end
-as _unknown_.
+member, and *kv-status*(1) names it. Writes still go to every replica in order, and use a fallback no sooner. The write of a
+single command may end as _unknown_.
 
 # SLOW LINKS
 
-Timeouts apply only to silent peers: nothing times out while a connection is transferring a long message. A command can therefore
-take longer than its *--timeout*, up to an hour for one request. It fails a few seconds after the transfer has stopped. Use *timeout*(1) for a hard limit.
+Nothing times out while a connection is transferring a long message, so a request can outlast its *--timeout* by up to an hour. It
+fails a few seconds after the transfer has stopped. Use *timeout*(1) for a hard limit.
 
-A put that travels for over 50 seconds is sent again with more time. So is one that needs a third of its timeout to reach its first
-replica, or a sixth while its replicas differ, are down or have just restarted. If such puts fail, raise *--timeout*.
+A put that travels for over 50 seconds or a sixth of its timeout may be sent again. If such puts fail, raise *--timeout*.
 
 # FLOODS
 
@@ -102,11 +97,10 @@ names it. Unix sockets may take half of the open files; a new connection then re
 # LIMITS
 
 - A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
-- Each put, and each get of a cp key, also goes to a replica behind a slow link, even if faster ones suffice. If clients are
-  faster than that link, up to 64 MiB queue up for it. A request that then needs this replica waits for the whole queue.
-- *kv-dump*(1) reads every replica, including those behind a slow link.
-- Changes of one cp key that come through several coordinators at once are handed to one of them. A get waits for that one for a
-  second, whatever the link. A change waits while it is live, until two seconds after its own timeout.
+- Puts, cp gets and *kv-dump*(1) use every replica, also one behind a slow link. Up to 64 MiB queue up for it, and a request
+  that needs this replica waits for them.
+- Concurrent changes of one cp key are handed to one coordinator. A get waits a second for it, and a change until two seconds
+  after its timeout.
 - A client with a key can delay others by frames with tens of thousands of requests.
 - A record can cross a slow link more than once: as a hint or a repeated message, and by anti-entropy.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
