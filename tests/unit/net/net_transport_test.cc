@@ -497,7 +497,9 @@ class RawPeer {
   int fd_;
 };
 
-const std::string kClientHandshake = zmtp_greeting() + zmtp_ready("DEALER");
+std::string client_handshake() {
+  return zmtp_greeting() + zmtp_ready("DEALER");
+}
 
 TEST(LocalTransport, ALibzmqRouterIsSpokenToAndHeard) {
   const SocketDirectory directory;
@@ -593,9 +595,9 @@ TEST(LocalTransport, WhoNeverShakesHandsIsClosed) {
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer silent(directory.path("s"));
   RawPeer slow(directory.path("s"));
-  slow.say(kClientHandshake.substr(0, 70));
+  slow.say(client_handshake().substr(0, 70));
   RawPeer good(directory.path("s"));
-  good.say(kClientHandshake);
+  good.say(client_handshake());
   ASSERT_TRUE(server.until([&] { return silent.has_ended() && slow.has_ended(); }));
   EXPECT_FALSE(good.has_ended()) << "an open one may be silent for ever";
   EXPECT_EQ(server.transport().inbound_peers(), 1u);
@@ -607,12 +609,12 @@ TEST(LocalTransport, StrangersAreClosedAndDisturbNobody) {
   server.handler.answer = [&](PeerId from, Frame f) { server.transport().send(from, f); };
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer good(directory.path("s"));
-  good.say(kClientHandshake);
+  good.say(client_handshake());
   const std::string strange[] = {
-      "GET / HTTP/1.1\r\n\r\n",                        // Not ZMTP.
-      zmtp_greeting() + zmtp_ready("SUB"),             // Not a client of a ROUTER.
-      kClientHandshake + std::string("\x08\x01x", 3),  // A flag that does not exist.
-      kClientHandshake + std::string("\x02\xff\xff\xff\xff\xff\xff\xff\xff", 9),  // Too large.
+      "GET / HTTP/1.1\r\n\r\n",                          // Not ZMTP.
+      zmtp_greeting() + zmtp_ready("SUB"),               // Not a client of a ROUTER.
+      client_handshake() + std::string("\x08\x01x", 3),  // A flag that does not exist.
+      client_handshake() + std::string("\x02\xff\xff\xff\xff\xff\xff\xff\xff", 9),  // Too large.
       zmtp_greeting() + std::string("\0\x01x", 3),  // A message before READY.
   };
   for (const std::string& bytes : strange) {
@@ -635,8 +637,8 @@ TEST(LocalTransport, AFrameInPiecesIsWhole) {
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer slow(directory.path("s"));
   RawPeer quick(directory.path("s"));
-  quick.say(kClientHandshake);
-  const std::string bytes = kClientHandshake + std::string("\0\x05hello\0\x05world", 14);
+  quick.say(client_handshake());
+  const std::string bytes = client_handshake() + std::string("\0\x05hello\0\x05world", 14);
   for (const char c : bytes) {
     slow.say(std::string(1, c));
     quick.say(std::string("\0\x01q", 3));  // Both read into the same room.
@@ -687,7 +689,7 @@ TEST(LocalTransport, TheLastFramesAreWrittenAtTheEnd) {
   auto server = std::make_unique<TestLoop>();
   ASSERT_TRUE(server->transport().bind(directory.endpoint("s")));
   RawPeer client(directory.path("s"));
-  client.say(kClientHandshake + std::string("\0\x01?", 3));
+  client.say(client_handshake() + std::string("\0\x01?", 3));
   ASSERT_TRUE(server->until_got(1));
   // More than the kernel takes at once, so that somebody has to wait until it is read.
   ASSERT_TRUE(server->transport().send(server->handler.got[0].from, frame(pattern(2'000'000))));
@@ -707,7 +709,7 @@ TEST(LocalTransport, APeerThatDoesNotReadIsRefusedAtTheMarkAndServedWhenItReads)
   TestLoop server(options);
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer deaf(directory.path("s"));
-  deaf.say(kClientHandshake + std::string("\0\x01?", 3));
+  deaf.say(client_handshake() + std::string("\0\x01?", 3));
   ASSERT_TRUE(server.until_got(1));
   const PeerId peer = server.handler.got[0].from;
   size_t sent = 0;
@@ -741,7 +743,7 @@ TEST(LocalTransport, WhatWasQueuedForABrokenConnectionLeavesRoomForOthers) {
   TestLoop server(options);
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   const auto heard_from = [&](RawPeer& peer) {
-    peer.say(kClientHandshake + std::string("\0\x01?", 3));
+    peer.say(client_handshake() + std::string("\0\x01?", 3));
     EXPECT_TRUE(server.until_got(server.handler.got.size() + 1));
     return server.handler.got.back().from;
   };
@@ -763,7 +765,7 @@ TEST(LocalTransport, WhatAPeerSaidBeforeItsEndIsHeardThoughNothingReachesItAnyMo
   TestLoop server;
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   auto client = std::make_unique<RawPeer>(directory.path("s"));
-  client->say(kClientHandshake + std::string("\0\x01?", 3));
+  client->say(client_handshake() + std::string("\0\x01?", 3));
   ASSERT_TRUE(server.until_got(1));
   client->say(std::string("\0\x04last", 6));
   client.reset();
@@ -780,7 +782,7 @@ TEST(LocalTransport, AFloodWithoutAMessageHoldsNobodyUp) {
   RawPeer pongs(directory.path("s"));
   RawPeer parts(directory.path("s"));
   RawPeer good(directory.path("s"));
-  for (RawPeer* peer : {&pongs, &parts, &good}) peer->say(kClientHandshake);
+  for (RawPeer* peer : {&pongs, &parts, &good}) peer->say(client_handshake());
   std::atomic<bool> enough{false};
   const auto flood = [&](RawPeer& peer, const std::string& piece) {
     std::string many;
@@ -804,7 +806,7 @@ TEST(LocalTransport, PingsAreAnsweredAsLongAsTheAnswersAreRead) {
   TestLoop server;
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer client(directory.path("s"));
-  client.say(kClientHandshake + std::string("\x04\x09\x04PING\0\0hi", 11));
+  client.say(client_handshake() + std::string("\x04\x09\x04PING\0\0hi", 11));
   EXPECT_TRUE(server.until([&] {
     EXPECT_FALSE(client.has_ended());
     return client.heard.ends_with(std::string("\x04\x07\x04PONGhi", 9));
@@ -829,7 +831,7 @@ TEST(LocalTransport, WithoutDescriptorsItWaitsAndDoesNotSpin) {
   TestLoop server;
   ASSERT_TRUE(server.transport().bind(directory.endpoint("s")));
   RawPeer client(directory.path("s"));
-  client.say(kClientHandshake + std::string("\0\x02hi", 4));
+  client.say(client_handshake() + std::string("\0\x02hi", 4));
   rlimit before{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
   const int lowest_free = dup(0);
