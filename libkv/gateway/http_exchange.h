@@ -67,6 +67,12 @@ class HttpExchange {
     if (!is_closed_) unsent_.append(bytes);
     notify();
   }
+  /// The same without a copy if all earlier bytes have been sent.
+  void write_owned(std::string bytes) {
+    if (is_closed_ || !unsent_.empty()) return write(bytes);
+    unsent_ = std::move(bytes);
+    notify();
+  }
   /// A stream that is not whole ends without its last chunk, which clients report as an error.
   void finish(bool is_whole) {
     stream_ = is_whole ? Stream::finished : Stream::broken;

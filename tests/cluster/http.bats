@@ -423,6 +423,9 @@ reload_with() {
   start_cluster 3 --partitions 4
   kv-keyspace create counters --kind cp
   head -c 1000000 /dev/urandom | kv-put large
+  # As JSON, each of these bytes takes six.
+  head -c 1000000 /dev/zero | tee zeros | kv-put escaped-1
+  kv-put escaped-2 <zeros
   start_http http 5s 'memory = "32MiB"'
   local kind member
   for kind in large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans; do

@@ -154,7 +154,10 @@ void HttpDaemon::run() {
                                    server_->descriptor());
     if (streams_.size() > 0) link_.set_clock_offset(*clock_offset.get());
     link_.hand_on_replies();
-    streams_.advance();
+    while (!streams_.advance()) {
+      server_->serve();
+      trim_heap(link_.now());
+    }
     additions_.advance();
     pages_.advance();
     credentials_.warn_if_invalid(process_.session.clock().wall());

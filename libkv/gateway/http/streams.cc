@@ -77,10 +77,11 @@ class Streams::ScanStream final : public Stream {
     options_.siblings = route.siblings;
     options_.expiry = route.expiry;
   }
+  ~ScanStream() override { set_asking(false); }
 
   bool advance() override {
     for (auto& [number, reply] : std::exchange(replies_, {})) {
-      is_asking_ = false;
+      set_asking(false);
       const auto& page = std::get<msg::ScanDone>(reply);
       if (const Status taken = cursor_.take(page); !taken) return end_records(taken.error());
       write(page);
@@ -97,13 +98,20 @@ class Streams::ScanStream final : public Stream {
       exchange_->finish(true);
       return false;
     }
-    if (exchange_->unsent_bytes() == 0 && !std::exchange(is_asking_, true))
+    if (exchange_->unsent_bytes() == 0 && !is_asking_) {
+      set_asking(true);
       send(0, cursor_.request());
+    }
     return true;
   }
 
  private:
   static constexpr size_t kPageBytes = 512U << 10;
+
+  void set_asking(bool is_asking) {
+    if (std::exchange(is_asking_, is_asking)) --owner_.awaited_pages_;
+    if (is_asking) ++owner_.awaited_pages_;
+  }
 
   static msg::ClientScan scan_for(const Route& route) {
     msg::ClientScan scan;
@@ -134,8 +142,10 @@ class Streams::ScanStream final : public Stream {
     // The only possible error is a key with siblings, and its line says so.
     for (const msg::KeyRecord& found : page.records)
       static_cast<void>(write_scanned(found, options_, origin, page.has_ttl, writer));
-    if (!is_page_) return exchange_->write(lines.text);
-    page_ += lines.text;
+    owner_.scanned_bytes_ += lines.text.size();
+    // Escapes can make the text six times as large as the page, so it is not copied.
+    if (!is_page_) return exchange_->write_owned(std::move(lines.text));
+    page_ = page_.empty() ? std::move(lines.text) : std::move(page_) + lines.text;
   }
 
   ScanCursor cursor_;
@@ -417,7 +427,15 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
   return std::nullopt;
 }
 
-void Streams::advance() {
+/// A page needs memory while it is decoded and turned into text, and the server cannot wait until
+/// then to free some. So that memory is set aside while the page is awaited.
+size_t Streams::held_bytes() const {
+  constexpr size_t kPagesPerTurnMax = 32;
+  const size_t pages = std::min(awaited_pages_, kPagesPerTurnMax) * limits::scan_page_bytes_max;
+  return working_bytes_ + pipeline_bytes_ + std::min(pages, link_.memory_bytes() / 2);
+}
+
+bool Streams::advance() {
   if (const Instant now = link_.now(); now >= next_wake_) {
     next_wake_ = Instant::max();
     for (const auto& [id, stream] : streams_) {
@@ -428,7 +446,11 @@ void Streams::advance() {
   }
   std::ranges::sort(woken_);
   woken_.erase(std::unique(woken_.begin(), woken_.end()), woken_.end());
-  for (const uint64_t id : std::exchange(woken_, {})) advance(id);
+  scanned_bytes_ = 0;
+  const auto has_room = [this] { return scanned_bytes_ <= limits::scan_page_bytes_max; };
+  for (const uint64_t id : std::exchange(woken_, {}))
+    has_room() ? advance(id) : woken_.push_back(id);
+  return has_room();
 }
 
 void Streams::advance(uint64_t id) {
