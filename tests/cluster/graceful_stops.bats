@@ -32,7 +32,7 @@ start_cp_hosts() {
 
 # Runs the command until ./stop exists. ./NAME gets a line for each success, and ./failed one for each failure.
 repeat_until_stopped() {
-  until [[ -e stop ]]; do
+  while [[ ! -e stop && -d $KV_CLUSTER_DIR ]]; do
     if "${as_client[@]}" "${@:2}" >/dev/null 2>>failed; then echo >>"$1"; else echo "$1: exit $?" >>failed; fi
   done
 }
@@ -47,13 +47,13 @@ has_succeeded() {
   touch failed transfers
   kv-put ann 0
   kv-put bob 0
-  repeat_until_stopped transfers kv-txn ann bob --with 'jq ".ann |= tonumber - 1 | .bob |= tonumber + 1"' 3>&- &
+  in_background repeat_until_stopped transfers kv-txn ann bob --with 'jq ".ann |= tonumber - 1 | .bob |= tonumber + 1"'
   writers+=($!)
   # These write one key through different coordinators, which therefore hand it on to one of them.
   for member in 1 2 3 4; do
-    repeat_until_stopped puts KV_ROUTING=false \
+    in_background repeat_until_stopped puts KV_ROUTING=false \
       KV_ENDPOINT="$(endpoint_of "$member" coordinator),$(endpoint_of $((member % 4 + 1)) coordinator)" \
-      kv-bench --workload put --records 1 --value-bytes 10 --seconds 1 3>&- &
+      kv-bench --workload put --records 1 --value-bytes 10 --seconds 1
     writers+=($!)
   done
   for round in {0..7}; do
