@@ -67,7 +67,7 @@ class HttpExchange {
     if (!is_closed_) unsent_.append(bytes);
     notify();
   }
-  /// The same without a copy if all earlier bytes have been sent.
+  /// Works like write(), but avoids the copy if all earlier bytes have been sent.
   void write_owned(std::string bytes) {
     if (is_closed_ || !unsent_.empty()) return write(bytes);
     unsent_ = std::move(bytes);

@@ -95,8 +95,8 @@ Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace&
   KV_TRY(check_same_keyspace(held.map, keyspace));
   wait_for_map(session.client(), session.clock(), {held.endpoint, view_of(held.map)},
                held.map.keyspace(keyspace.name)->created, timeout, messages);
-  return keyspace_after_change(session.client(), session.clock(), held.endpoint, keyspace.name,
-                               timeout);
+  KV_ASSIGN(const Report all, list_keyspaces(session.client(), session.clock(), timeout));
+  return keyspace_of(all, keyspace.name);
 }
 
 namespace {

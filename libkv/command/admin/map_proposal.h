@@ -31,7 +31,7 @@ inline Duration allowance_for_map(uint64_t partitions) {
 /// The pause before a change that was answered *busy* or *conflict* is asked for again.
 inline constexpr Duration kChangeRetryInterval = 50ms;
 
-/// Returns the time for one try. A late one gets more than is left, or it would end in doubt.
+/// Returns one try's timeout. Near the deadline it is up to a second, to avoid an unknown outcome.
 inline Duration time_for_change(Duration left, Duration timeout) {
   return std::max(left, std::min<Duration>(timeout, 1s));
 }

@@ -427,11 +427,11 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
   return std::nullopt;
 }
 
-/// A page needs memory while it is decoded and turned into text, and the server cannot wait until
-/// then to free some. So that memory is set aside while the page is awaited.
+/// Decoding a page needs memory before the server can free any, so each awaited page reserves some.
+/// Pages are decoded one after the other, so the reserve stops growing at a few dozen.
 size_t Streams::held_bytes() const {
-  constexpr size_t kPagesPerTurnMax = 32;
-  const size_t pages = std::min(awaited_pages_, kPagesPerTurnMax) * limits::scan_page_bytes_max;
+  constexpr size_t kReservedPagesMax = 32;
+  const size_t pages = std::min(awaited_pages_, kReservedPagesMax) * limits::scan_page_bytes_max;
   return working_bytes_ + pipeline_bytes_ + std::min(pages, link_.memory_bytes() / 2);
 }
 
@@ -447,10 +447,10 @@ bool Streams::advance() {
   std::ranges::sort(woken_);
   woken_.erase(std::unique(woken_.begin(), woken_.end()), woken_.end());
   scanned_bytes_ = 0;
-  const auto has_room = [this] { return scanned_bytes_ <= limits::scan_page_bytes_max; };
+  const auto is_within_budget = [this] { return scanned_bytes_ <= limits::scan_page_bytes_max; };
   for (const uint64_t id : std::exchange(woken_, {}))
-    has_room() ? advance(id) : woken_.push_back(id);
-  return has_room();
+    is_within_budget() ? advance(id) : woken_.push_back(id);
+  return is_within_budget();
 }
 
 void Streams::advance(uint64_t id) {

@@ -23,8 +23,8 @@ class Streams {
 
   /// REQUIRES: the route is a scan, a watch, a bulk load or another batch.
   void begin(const Route& route, std::shared_ptr<HttpExchange> exchange);
-  /// Goes on with the streams that have news or are due. Returns false if it has stopped early,
-  /// after much output. The server should then enforce its memory limit before the next call.
+  /// Advances the streams that have input or are due. Returns false once scans have written over a
+  /// page of text. The caller must then let the server enforce its memory limit, and call again.
   bool advance();
   Instant next_wake() const { return woken_.empty() ? next_wake_ : Instant::min(); }
   /// Ends all watches and batches of writes, now and from now on. Reads go on.
