@@ -432,7 +432,7 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
 size_t Streams::held_bytes() const {
   constexpr size_t kReservedPagesMax = 32;
   const size_t pages = std::min(awaited_pages_, kReservedPagesMax) * limits::scan_page_bytes_max;
-  return working_bytes_ + pipeline_bytes_ + std::min(pages, link_.memory_bytes() / 2);
+  return working_bytes_ + pipeline_bytes_ + pages;
 }
 
 bool Streams::advance() {
