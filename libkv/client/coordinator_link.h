@@ -63,7 +63,8 @@ class CoordinatorLink {
   /// Goes on with connecting. True: it has just become open, or has ceased to be stalled.
   Result<bool> advance();
 
-  /// Of an open one: for the next frame. Returns that frame's number (msg::FrameNumber).
+  /// Adds the message to the next frame, and returns that frame's number (msg::FrameNumber).
+  /// REQUIRES: the link is open.
   template <typename Message>
   uint64_t gather(const Message& message);
   /// Writes what was gathered, as far as the socket takes it.

@@ -67,11 +67,9 @@ class HttpExchange {
     if (!is_closed_) unsent_.append(bytes);
     notify();
   }
-  /// Works like write(), but avoids the copy if all earlier bytes have been sent.
-  void write_owned(std::string bytes) {
-    if (is_closed_ || !unsent_.empty()) return write(bytes);
-    unsent_ = std::move(bytes);
-    notify();
+  /// States the memory of the data that the handler has yet to write. The server counts it.
+  void set_source_bytes(size_t bytes) {
+    if (std::exchange(source_bytes_, bytes) != bytes) notify();
   }
   /// A stream that is not whole ends without its last chunk, which clients report as an error.
   void finish(bool is_whole) {
@@ -96,7 +94,8 @@ class HttpExchange {
     return count;
   }
   size_t held_bytes() const {
-    return request.body.capacity() + unsent_.size() + (response_ ? response_->body.size() : 0);
+    return request.body.capacity() + source_bytes_ + unsent_.size() +
+           (response_ ? response_->body.size() : 0);
   }
   void close() {
     is_closed_ = true;
@@ -104,7 +103,7 @@ class HttpExchange {
     drop_unsent();
     if (on_progress) std::exchange(on_progress, nullptr)();
   }
-  /// Is called when there is something new to send.
+  /// Is called when there is something new to send, or to count.
   std::function<void()> on_output;
 
  private:
@@ -125,7 +124,7 @@ class HttpExchange {
   std::optional<HttpResponse> response_;
   Stream stream_ = Stream::none;
   std::string unsent_;
-  size_t sent_ = 0;
+  size_t sent_ = 0, source_bytes_ = 0;
   bool is_closed_ = false;
 };
 

@@ -55,6 +55,8 @@ class HttpServer {
   virtual void serve() = 0;
   /// True if serve() is due without new input.
   virtual bool has_work() const = 0;
+  /// True if the connections hold more than the limit. serve() then sends or drops some of it.
+  virtual bool is_over_memory() const = 0;
 
   /// Presents this certificate to new connections. REQUIRES: the server was started with one.
   virtual void use_certificate(std::shared_ptr<const TlsCertificate> certificate) = 0;

@@ -428,7 +428,7 @@ reload_with() {
   kv-put escaped-2 <zeros
   start_http http 5s 'memory = "32MiB"'
   local kind member
-  for kind in large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans; do
+  for kind in large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans pages; do
     for member in 1 2 3; do kv-cluster pause "$member"; done
     run_script http/flood.py "$port" "$kind" 8
     for member in 1 2 3; do kv-cluster resume "$member"; done
@@ -437,4 +437,21 @@ reload_with() {
     echo "$kind: $(peak_mib http) MiB"
   done
   (($(peak_mib http) <= 32 + 32))
+}
+
+# bats test_tags=floods
+@test "hundreds of clients ask for large texts and read nothing, and the gateway stays within its memory" {
+  start_cluster 3 --partitions 4
+  head -c 1000000 /dev/zero | tee zeros | kv-put escaped-1
+  kv-put escaped-2 <zeros
+  start_http http 5s 'memory = "32MiB"'
+  local kind
+  for kind in scans pages batch_gets watches; do
+    run_script http/flood.py "$port" "held_$kind" 8
+    await 120 metric_is kv_http_connections 1
+    echo "$kind: $(peak_mib http) MiB"
+  done
+  (($(peak_mib http) <= 32 + 32))
+  expect 200 /v1/default/
+  kv-scan --jsonl | cmp - body
 }

@@ -174,6 +174,34 @@ records() {
   expect 400 "/v1/$ap/?reverse&cursor=$(header kv-cursor)"
 }
 
+@test "scans and their pages have each key once, whatever the size of the values' text" {
+  use_http 3
+  python3 - <<'END' | kv-put --keyspace "$ap" --jsonl
+import json, random
+random.seed(1)
+for i in range(150):
+    value = random.choice("\0\0\"v") * int(2 ** random.uniform(0, 19.5))
+    print(json.dumps({"key": f"k{i // 3}" + "\0" * (i % 3), "value": value}))
+END
+  local order limit cursor
+  for order in '' reverse; do
+    kv-scan --keyspace "$ap" --jsonl ${order:+--reverse} >wanted
+    expect 200 "/v1/$ap/?$order"
+    cmp body wanted
+    for limit in 29 1000; do
+      cursor=''
+      : >all
+      while expect 200 "/v1/$ap/?limit=$limit&$order&cursor=$cursor"; do
+        cat body >>all
+        (($(head -n -1 body | wc -c) < 2 << 20))
+        cursor=$(header kv-cursor)
+        [[ -n $cursor ]] || break
+      done
+      cmp all wanted
+    done
+  done
+}
+
 @test "a bulk load that is refused as a whole stores nothing" {
   use_http 1 'memory = "1MiB"'
   records 10000 >many

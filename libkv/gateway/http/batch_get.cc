@@ -37,7 +37,7 @@ Status BatchGet::read_line() {
   return {};
 }
 
-Result<bool> BatchGet::append_next(ClusterId cluster, std::string* lines) {
+Result<bool> BatchGet::append_next(ClusterId cluster, ByteSink& lines) {
   const std::optional<RunQueue::Done> taken = pipeline_.take();
   if (!taken) return false;
   const SharedBytes key = std::move(keys_.front());
@@ -51,12 +51,10 @@ Result<bool> BatchGet::append_next(ClusterId cluster, std::string* lines) {
     return fail(std::move(error));
   }
   const KeyspaceName origin{cluster, model_.keyspace};
-  StringSink sink;
-  RecordWriter writer(sink, RecordFormat::json_lines);
+  RecordWriter writer(lines, RecordFormat::json_lines);
   if (!show(key.view(), done.record, {.siblings = lists_siblings_, .origin = &origin}, writer))
     KV_TRY(writer.write_without_value(key.view(),
                                       JsonLine().number("siblings", done.record.siblings.size())));
-  *lines += sink.text;
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "libkv/cli/output.h"
 #include "libkv/cli/record_reader.h"
 #include "libkv/client/pipeline.h"
 #include "libkv/gateway/http/body_source.h"
@@ -24,7 +25,7 @@ class BatchGet {
   Status read_line();
   /// Appends the lines of the next key, if it exists. Returns false if its reply has not come.
   /// Errors: why the key cannot be read.
-  Result<bool> append_next(ClusterId cluster, std::string* lines);
+  Result<bool> append_next(ClusterId cluster, ByteSink& lines);
   bool is_done() const { return is_read_ && keys_.empty(); }
   /// Returns the number of the body's bytes that have been read.
   size_t offset() const { return source_.offset; }

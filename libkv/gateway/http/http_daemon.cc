@@ -154,10 +154,11 @@ void HttpDaemon::run() {
                                    server_->descriptor());
     if (streams_.size() > 0) link_.set_clock_offset(*clock_offset.get());
     link_.hand_on_replies();
-    while (!streams_.advance()) {
+    streams_.advance([this] {
+      if (!server_->is_over_memory()) return;
       server_->serve();
       trim_heap(link_.now());
-    }
+    });
     additions_.advance();
     pages_.advance();
     credentials_.warn_if_invalid(process_.session.clock().wall());

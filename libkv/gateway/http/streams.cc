@@ -1,6 +1,7 @@
 #include "libkv/gateway/http/streams.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "libkv/base/json_text.h"
@@ -13,6 +14,16 @@
 #include "libkv/gateway/http/key_requests.h"
 
 namespace kv::http {
+
+namespace {
+
+size_t memory_of(BytesView key, const Record& record) {
+  size_t bytes = sizeof record + key.size();
+  for (const Sibling& sibling : record.siblings) bytes += sizeof sibling + sibling.value.size();
+  return bytes;
+}
+
+}  // namespace
 
 class Streams::Stream {
  public:
@@ -30,6 +41,9 @@ class Streams::Stream {
   bool is_closed() const { return exchange_->is_closed(); }
 
  protected:
+  /// Other requests are served after each step of this size.
+  static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
+
   /// The reply appears in `replies_` under the number.
   void send(uint64_t number, ClientMessage request) {
     owner_.link_.send(std::move(request), [&owner = owner_, id = id_, number](ClientReply reply) {
@@ -77,18 +91,21 @@ class Streams::ScanStream final : public Stream {
     options_.siblings = route.siblings;
     options_.expiry = route.expiry;
   }
-  ~ScanStream() override { set_asking(false); }
 
   bool advance() override {
     for (auto& [number, reply] : std::exchange(replies_, {})) {
-      set_asking(false);
-      const auto& page = std::get<msg::ScanDone>(reply);
-      if (const Status taken = cursor_.take(page); !taken) return end_records(taken.error());
-      write(page);
-      if (is_page_ && (cursor_.is_over() || page_.size() >= kPageBytes))
-        return end_page(page.more ? cursor_text(cursor_.request().keyspace, page.next,
-                                                cursor_.request().reverse)
-                                  : "");
+      is_asking_ = false;
+      if (const Status taken = take(std::get<msg::ScanDone>(std::move(reply))); !taken)
+        return end_records(taken.error());
+    }
+    if (is_asking_ || exchange_->unsent_bytes() > 0) return true;
+    if (is_page_) {
+      append_records(kPageBytesMax);
+      if (has_records() || cursor_.is_over() || lines_.text.size() >= kPageBytes) return end_page();
+    } else if (has_records()) {
+      append_records(kStepBytes);
+      exchange_->write(std::exchange(lines_.text, {}));
+      if (has_records() || !cursor_.is_over()) return true;
     }
     // As with kv-scan, the keys that could be read come before this error.
     if (cursor_.is_over() && cursor_.doubtful() > 0)
@@ -98,20 +115,15 @@ class Streams::ScanStream final : public Stream {
       exchange_->finish(true);
       return false;
     }
-    if (exchange_->unsent_bytes() == 0 && !is_asking_) {
-      set_asking(true);
-      send(0, cursor_.request());
-    }
+    is_asking_ = true;
+    send(0, cursor_.request());
     return true;
   }
 
  private:
-  static constexpr size_t kPageBytes = 512U << 10;
-
-  void set_asking(bool is_asking) {
-    if (std::exchange(is_asking_, is_asking)) --owner_.awaited_pages_;
-    if (is_asking) ++owner_.awaited_pages_;
-  }
+  /// A response to ?cursor asks for no more records at the first size. At the second, it ends even
+  /// if some are left, which must then be read again.
+  static constexpr size_t kPageBytes = 512U << 10, kPageBytesMax = 2 * limits::scan_page_bytes_max;
 
   static msg::ClientScan scan_for(const Route& route) {
     msg::ClientScan scan;
@@ -123,35 +135,58 @@ class Streams::ScanStream final : public Stream {
     return scan;
   }
 
+  Status take(msg::ScanDone reply) {
+    KV_TRY(cursor_.take(reply));
+    reply_ = std::move(reply);
+    written_ = 0;
+    size_t bytes = 0;
+    for (const msg::KeyRecord& found : reply_.records)
+      bytes += memory_of(found.key.view(), found.record);
+    exchange_->set_source_bytes(bytes);
+    HttpHeaders headers;
+    if (reply_.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(reply_.doubtful));
+    if (!is_page_) begin(kJsonLinesType, std::move(headers));
+    return {};
+  }
+
+  bool has_records() const { return written_ < reply_.records.size(); }
+
+  /// Turns records into text until it has this size. Escapes can make it six times as large as
+  /// they.
+  void append_records(size_t bytes) {
+    const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
+    RecordWriter writer(lines_, RecordFormat::json_lines, options_.keys_only);
+    // The only possible error is a key with siblings, and its line says so.
+    while (has_records() && lines_.text.size() < bytes)
+      static_cast<void>(
+          write_scanned(reply_.records[written_++], options_, origin, reply_.has_ttl, writer));
+    if (has_records()) return;
+    reply_.records = std::vector<msg::KeyRecord>();
+    exchange_->set_source_bytes(0);
+  }
+
   /// The response is not streamed, because its header must have the cursor.
-  bool end_page(const std::string& cursor) {
+  bool end_page() {
     if (cursor_.doubtful() > 0)
       return end_records({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
+    const msg::ClientScan scan = cursor_.request();
+    // The start of a range is included, and its end is not.
+    const BytesView next =
+        has_records() ? reply_.records[written_ - scan.reverse].key.view() : BytesView(reply_.next);
     HttpHeaders headers{{"Content-Type", kJsonLinesType}, {"Cache-Control", "no-store"}};
-    if (!cursor.empty()) headers.emplace_back("Kv-Cursor", cursor);
-    exchange_->respond({200, std::move(headers), SharedBytes(std::move(page_))});
+    if (has_records() || reply_.more)
+      headers.emplace_back("Kv-Cursor", cursor_text(scan.keyspace, next, scan.reverse));
+    exchange_->set_source_bytes(0);
+    exchange_->respond({200, std::move(headers), SharedBytes(std::move(lines_.text))});
     return false;
-  }
-  void write(const msg::ScanDone& page) {
-    HttpHeaders headers;
-    if (page.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(page.doubtful));
-    if (!is_page_) begin(kJsonLinesType, std::move(headers));
-    const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
-    StringSink lines;
-    RecordWriter writer(lines, RecordFormat::json_lines, options_.keys_only);
-    // The only possible error is a key with siblings, and its line says so.
-    for (const msg::KeyRecord& found : page.records)
-      static_cast<void>(write_scanned(found, options_, origin, page.has_ttl, writer));
-    owner_.scanned_bytes_ += lines.text.size();
-    // Escapes can make the text six times as large as the page, so it is not copied.
-    if (!is_page_) return exchange_->write_owned(std::move(lines.text));
-    page_ = page_.empty() ? std::move(lines.text) : std::move(page_) + lines.text;
   }
 
   ScanCursor cursor_;
   ScanOptions options_;
   const bool is_page_;
-  std::string page_;
+  msg::ScanDone reply_;
+  size_t written_ = 0;  ///< The number of its records that have been turned into text.
+  StringSink lines_;
   bool is_asking_ = false;
 };
 
@@ -172,6 +207,28 @@ class Streams::WatchStream final : public Stream {
     if (id_ <= owner_.last_id_of_old_token_)
       return end({ErrorKind::denied, "the token has changed"});
     if (owner_.is_stopping_) return end({ErrorKind::unavailable, "kv-http is stopping"});
+    if (!failure_) run_watcher();
+    for (; !events_.empty() && exchange_->unsent_bytes() < kUnreadBytesMax; events_.pop_front()) {
+      const WatchEvent& event = events_.front();
+      event_bytes_ -= memory_of(event.key, event.record);
+      exchange_->write(framed(watch_line(event, keys_only_)));
+    }
+    exchange_->set_source_bytes(event_bytes_);
+    if (failure_) return !events_.empty() || end(*failure_);
+    if (exchange_->unsent_bytes() < kUnreadBytesMax)
+      for (auto& [number, request] : std::exchange(held_, {})) send(number, std::move(request));
+    return true;
+  }
+
+  Instant next_wake() const override {
+    return failure_ ? Instant::max() : std::min(watcher_.next_wake(), next_heartbeat_);
+  }
+
+ private:
+  static constexpr const char* kEventsType = "text/event-stream";
+  static constexpr size_t kUnreadBytesMax = 64u << 10;
+
+  void run_watcher() {
     const Instant now = owner_.link_.now();
     WatcherActions actions;
     watcher_.on_tick(now, &actions);
@@ -180,26 +237,19 @@ class Streams::WatchStream final : public Stream {
         watcher_.on_reply(number, std::move(reply), now, owner_.link_.wall(), &actions);
     if (!actions.events.empty() || actions.trouble)
       begin(sends_events_ ? kEventsType : kJsonLinesType);
-    for (const WatchEvent& event : actions.events)
-      exchange_->write(framed(watch_line(event, keys_only_)));
+    for (WatchEvent& event : actions.events) {
+      event_bytes_ += memory_of(event.key, event.record);
+      events_.push_back(std::move(event));
+    }
     if (actions.trouble && sends_warnings_) report_trouble(*actions.trouble);
-    if (actions.failure) return end(error_of_read(actions.failure->first, actions.failure->second));
+    if (actions.failure) failure_ = error_of_read(actions.failure->first, actions.failure->second);
     if (now >= next_heartbeat_) {
       // Proxies close a quiet connection. JSON Lines has no comments that could prevent it.
       if (sends_events_ && has_begun()) exchange_->write(":\n\n");
       next_heartbeat_ = now + 15s;
     }
     std::ranges::move(actions.requests, std::back_inserter(held_));
-    if (exchange_->unsent_bytes() < kUnreadBytesMax)
-      for (auto& [number, request] : std::exchange(held_, {})) send(number, std::move(request));
-    return true;
   }
-
-  Instant next_wake() const override { return std::min(watcher_.next_wake(), next_heartbeat_); }
-
- private:
-  static constexpr const char* kEventsType = "text/event-stream";
-  static constexpr size_t kUnreadBytesMax = 64u << 10;
 
   static WatchTarget target_for(const Route& route, Duration timeout) {
     const ScanCursor range(route.range, {});
@@ -210,8 +260,9 @@ class Streams::WatchStream final : public Stream {
     return target;
   }
 
-  std::string framed(const std::string& line) const {
-    return sends_events_ ? "data: " + line + "\n" : line;
+  std::string framed(std::string line) const {
+    if (sends_events_) line.insert(0, "data: ").push_back('\n');
+    return line;
   }
   /// An empty reason means that the trouble is over.
   void report_trouble(const std::string& reason) {
@@ -230,6 +281,9 @@ class Streams::WatchStream final : public Stream {
   bool sends_events_ = false;
   Instant next_heartbeat_{};
   std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
+  std::deque<WatchEvent> events_;                         // They become text as the client reads.
+  size_t event_bytes_ = 0;
+  std::optional<Error> failure_;  // It is reported after the events.
 };
 
 /// A stream that sends the lines of its request's body through a pipeline.
@@ -260,9 +314,6 @@ class Streams::BatchStream : public Stream {
   }
 
  protected:
-  /// Other requests are served after each step of this size.
-  static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
-
   /// Returns false once the stream is over.
   virtual bool step() = 0;
   void wake_again() { owner_.woken_.push_back(id_); }
@@ -291,9 +342,9 @@ class Streams::GetStream final : public BatchStream {
     if (exchange_->unsent_bytes() > 0) return true;
     const Status status = write_some().and_then([this] { return read_some(); });
     // A short response is held back until it is complete, so that its status shows any error.
-    if (has_begun() || lines_.size() >= kStepBytes || (status && gets_.is_done())) {
+    if (has_begun() || lines_.text.size() >= kStepBytes || (status && gets_.is_done())) {
       begin(kJsonLinesType);
-      exchange_->write(std::exchange(lines_, {}));
+      exchange_->write(std::exchange(lines_.text, {}));
     }
     if (!status) return end_records(status.error());
     if (gets_.is_done()) exchange_->finish(true);
@@ -301,8 +352,8 @@ class Streams::GetStream final : public BatchStream {
   }
 
   Status write_some() {
-    for (bool has_reply = true; has_reply && lines_.size() < kStepBytes;) {
-      KV_ASSIGN(has_reply, gets_.append_next(owner_.link_.cluster(), &lines_));
+    for (bool has_reply = true; has_reply && lines_.text.size() < kStepBytes;) {
+      KV_ASSIGN(has_reply, gets_.append_next(owner_.link_.cluster(), lines_));
     }
     return {};
   }
@@ -320,7 +371,7 @@ class Streams::GetStream final : public BatchStream {
   }
 
   BatchGet gets_;
-  std::string lines_;
+  StringSink lines_;
 };
 
 class Streams::LoadStream final : public BatchStream {
@@ -338,7 +389,9 @@ class Streams::LoadStream final : public BatchStream {
       probe.key = SharedBytes::copy_of("source");
       send(0, std::move(probe));
     }
+    ++owner_.loads_;
   }
+  ~LoadStream() override { --owner_.loads_; }
 
  private:
   bool step() override {
@@ -427,15 +480,16 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
   return std::nullopt;
 }
 
-/// Decoding a page needs memory before the server can free any, so each awaited page reserves some.
-/// Pages are decoded one after the other, so the reserve stops growing at a few dozen.
+/// A reply and its text take memory before the server can free any, so each stream that reads
+/// reserves some. A turn receives only a few large replies, so the reserve has a limit.
 size_t Streams::held_bytes() const {
-  constexpr size_t kReservedPagesMax = 32;
-  const size_t pages = std::min(awaited_pages_, kReservedPagesMax) * limits::scan_page_bytes_max;
-  return working_bytes_ + pipeline_bytes_ + pages;
+  constexpr size_t kReservesMax = 32;
+  const size_t readers = streams_.size() - loads_;
+  return working_bytes_ + pipeline_bytes_ +
+         std::min(readers, kReservesMax) * limits::scan_page_bytes_max;
 }
 
-bool Streams::advance() {
+void Streams::advance(const std::function<void()>& after_each) {
   if (const Instant now = link_.now(); now >= next_wake_) {
     next_wake_ = Instant::max();
     for (const auto& [id, stream] : streams_) {
@@ -446,11 +500,10 @@ bool Streams::advance() {
   }
   std::ranges::sort(woken_);
   woken_.erase(std::unique(woken_.begin(), woken_.end()), woken_.end());
-  scanned_bytes_ = 0;
-  const auto is_within_budget = [this] { return scanned_bytes_ <= limits::scan_page_bytes_max; };
-  for (const uint64_t id : std::exchange(woken_, {}))
-    is_within_budget() ? advance(id) : woken_.push_back(id);
-  return is_within_budget();
+  for (const uint64_t id : std::exchange(woken_, {})) {
+    advance(id);
+    after_each();
+  }
 }
 
 void Streams::advance(uint64_t id) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <unordered_map>
 #include <vector>
@@ -23,16 +24,16 @@ class Streams {
 
   /// REQUIRES: the route is a scan, a watch, a bulk load or another batch.
   void begin(const Route& route, std::shared_ptr<HttpExchange> exchange);
-  /// Advances the streams that have input or are due. Returns false once scans have written over a
-  /// page of text. The caller must then let the server enforce its memory limit, and call again.
-  bool advance();
+  /// Advances the streams that have input or are due. The server may run in `after_each`, so
+  /// that it can enforce its memory limit before the next stream writes.
+  void advance(const std::function<void()>& after_each);
   Instant next_wake() const { return woken_.empty() ? next_wake_ : Instant::min(); }
   /// Ends all watches and batches of writes, now and from now on. Reads go on.
   void begin_stop();
   /// Ends the present watches, which would otherwise outlive the token that admitted them.
   void on_token_changed();
   size_t size() const { return streams_.size(); }
-  /// Estimates the memory of the batches, without their bodies, and of the pages that scans await.
+  /// Estimates the memory of the batches, without their bodies, and of the replies that may arrive.
   size_t held_bytes() const;
 
  private:
@@ -50,10 +51,9 @@ class Streams {
   const Duration timeout_;
   const size_t value_bytes_max_;
   Random random_;
-  size_t awaited_pages_ = 0, batches_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
+  size_t batches_ = 0, loads_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
   std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
   std::vector<uint64_t> woken_;
-  size_t scanned_bytes_ = 0;  ///< The text that scans have written in this call of advance().
   uint64_t last_id_ = 0;
   Instant next_wake_ = Instant::max();
   uint64_t last_id_of_old_token_ = 0;

@@ -1,4 +1,5 @@
-"""Twenty clients send requests to a kv-http, and disconnect without waiting for the responses.
+"""Twenty clients send requests to a kv-http, and read no response. They disconnect at once, unless the kind
+begins with `held_`.
 
 usage: flood.py PORT KIND SECONDS
 """
@@ -20,10 +21,14 @@ REQUESTS = {
     "additions": ("POST /v1/counters/k{}?add=1", b""),
     "gets": ("GET /v1/default/large", b""),
     "scans": ("GET /v1/default/", b""),
+    "pages": ("GET /v1/default/?cursor", b""),
+    "watches": ("GET /v1/default/?watch", b""),
+    "batch_gets": ("POST /v1/default/?get", b'{"key":"escaped-1"}\n' * 4),
 }
-LINE, BODY = REQUESTS[sys.argv[2]]
+LINE, BODY = REQUESTS[sys.argv[2].removeprefix("held_")]
 END = time.monotonic() + float(sys.argv[3])
 numbers = itertools.count()
+held = []
 
 
 def flood(_):
@@ -34,6 +39,8 @@ def flood(_):
             with socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=5) as connection:
                 connection.sendall(f"{head}Content-Length: {len(BODY)}\r\n\r\n".encode() + BODY)
                 sent += 1
+                if sys.argv[2].startswith("held_") and len(held) < 300:
+                    held.append(connection.dup())
         except OSError:
             pass  # The gateway may close any of these connections.
     return sent
