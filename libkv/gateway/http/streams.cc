@@ -38,6 +38,7 @@ class Streams::Stream {
   /// Returns false once the stream is over.
   virtual bool advance() = 0;
   virtual Instant next_wake() const { return Instant::max(); }
+  virtual bool awaits_values() const { return false; }
   bool is_closed() const { return exchange_->is_closed(); }
 
  protected:
@@ -119,6 +120,7 @@ class Streams::ScanStream final : public Stream {
     send(0, cursor_.request());
     return true;
   }
+  bool awaits_values() const override { return is_asking_; }
 
  private:
   /// A response to ?cursor asks for no more records at the first size. At the second, it ends even
@@ -220,6 +222,7 @@ class Streams::WatchStream final : public Stream {
     return true;
   }
 
+  bool awaits_values() const override { return !watcher_.is_quiet(); }
   Instant next_wake() const override {
     return failure_ ? Instant::max() : std::min(watcher_.next_wake(), next_heartbeat_);
   }
@@ -336,6 +339,7 @@ class Streams::GetStream final : public BatchStream {
         gets_(exchange_->request.body, route, *pipeline_, owner.timeout_, owner.value_bytes_max_) {
     exchange_->only_reads = true;
   }
+  bool awaits_values() const override { return true; }
 
  private:
   bool step() override {
@@ -389,9 +393,7 @@ class Streams::LoadStream final : public BatchStream {
       probe.key = SharedBytes::copy_of("source");
       send(0, std::move(probe));
     }
-    ++owner_.loads_;
   }
-  ~LoadStream() override { --owner_.loads_; }
 
  private:
   bool step() override {
@@ -480,13 +482,12 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
   return std::nullopt;
 }
 
-/// A reply and its text take memory before the server can free any, so each stream that reads
-/// reserves some. A turn receives only a few large replies, so the reserve has a limit.
+/// A reply and its text take memory before the server can free any, so each stream that awaits
+/// values reserves some. A turn receives only a few large replies, so the reserve has a limit.
 size_t Streams::held_bytes() const {
   constexpr size_t kReservesMax = 32;
-  const size_t readers = streams_.size() - loads_;
-  return working_bytes_ + pipeline_bytes_ +
-         std::min(readers, kReservesMax) * limits::scan_page_bytes_max;
+  const size_t reserve = std::min(limits::scan_page_bytes_max, link_.memory_bytes() / kReservesMax);
+  return working_bytes_ + pipeline_bytes_ + std::min(awaiting_.size(), kReservesMax) * reserve;
 }
 
 void Streams::advance(const std::function<void()>& after_each) {
@@ -509,10 +510,12 @@ void Streams::advance(const std::function<void()>& after_each) {
 void Streams::advance(uint64_t id) {
   const auto found = streams_.find(id);
   if (found == streams_.end()) return;
+  awaiting_.erase(id);
   if (found->second->is_closed() || !found->second->advance()) {
     streams_.erase(found);
   } else {
     next_wake_ = std::min(next_wake_, found->second->next_wake());
+    if (found->second->awaits_values()) awaiting_.insert(id);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "libkv/base/random.h"
@@ -51,8 +52,9 @@ class Streams {
   const Duration timeout_;
   const size_t value_bytes_max_;
   Random random_;
-  size_t batches_ = 0, loads_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
+  size_t batches_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
   std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
+  std::unordered_set<uint64_t> awaiting_;  ///< The streams that await values.
   std::vector<uint64_t> woken_;
   uint64_t last_id_ = 0;
   Instant next_wake_ = Instant::max();
