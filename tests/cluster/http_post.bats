@@ -202,6 +202,22 @@ END
   done
 }
 
+@test "watches whose clients read nothing leave the memory to a scan" {
+  use_http 1 'memory = "32MiB"'
+  seq -f "w%04g	$(printf '%04000d' 0)" 2000 | kv-put --keyspace "$ap" --tsv
+  head -c 1000000 /dev/zero | tee zeros | kv-put --keyspace "$ap" z1
+  kv-put --keyspace "$ap" z2 <zeros
+  local socket
+  for _ in {1..24}; do
+    exec {socket}<>"/dev/tcp/127.0.0.1/$port"
+    printf 'GET /v1/%s/?prefix=w&watch HTTP/1.1\r\nHost: localhost\r\n\r\n' "$ap" >&"$socket"
+    read -r -u "$socket" _
+  done
+  await 30 curl --silent --fail --output body "$url/v1/$ap/?prefix=z"
+  kv-scan --keyspace "$ap" --prefix z --jsonl | cmp - body
+  metric_is kv_http_streams 24
+}
+
 @test "a bulk load that is refused as a whole stores nothing" {
   use_http 1 'memory = "1MiB"'
   records 10000 >many

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <utility>
+#include <variant>
 
 #include "libkv/base/json_text.h"
 #include "libkv/client/watcher.h"
@@ -33,7 +34,10 @@ class Streams::Stream {
   }
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
-  virtual ~Stream() { exchange_->on_progress = nullptr; }
+  virtual ~Stream() {
+    exchange_->on_progress = nullptr;
+    exchange_->set_source_bytes(0);
+  }
 
   /// Returns false once the stream is over.
   virtual bool advance() = 0;
@@ -44,6 +48,9 @@ class Streams::Stream {
  protected:
   /// Other requests are served after each step of this size.
   static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
+  /// Escapes can make the text six times as large as its records. Beyond this size, the other
+  /// records of a reply wait until the client has read the text.
+  static constexpr size_t kTextBytesMax = 2 * limits::scan_page_bytes_max;
 
   /// The reply appears in `replies_` under the number.
   void send(uint64_t number, ClientMessage request) {
@@ -101,10 +108,10 @@ class Streams::ScanStream final : public Stream {
     }
     if (is_asking_ || exchange_->unsent_bytes() > 0) return true;
     if (is_page_) {
-      append_records(kPageBytesMax);
+      append_records();
       if (has_records() || cursor_.is_over() || lines_.text.size() >= kPageBytes) return end_page();
     } else if (has_records()) {
-      append_records(kStepBytes);
+      append_records();
       exchange_->write(std::exchange(lines_.text, {}));
       if (has_records() || !cursor_.is_over()) return true;
     }
@@ -123,9 +130,8 @@ class Streams::ScanStream final : public Stream {
   bool awaits_values() const override { return is_asking_; }
 
  private:
-  /// A response to ?cursor asks for no more records at the first size. At the second, it ends even
-  /// if some are left, which must then be read again.
-  static constexpr size_t kPageBytes = 512U << 10, kPageBytesMax = 2 * limits::scan_page_bytes_max;
+  /// A response to ?cursor asks for no more records once it has this size.
+  static constexpr size_t kPageBytes = 512U << 10;
 
   static msg::ClientScan scan_for(const Route& route) {
     msg::ClientScan scan;
@@ -153,13 +159,11 @@ class Streams::ScanStream final : public Stream {
 
   bool has_records() const { return written_ < reply_.records.size(); }
 
-  /// Turns records into text until it has this size. Escapes can make it six times as large as
-  /// they.
-  void append_records(size_t bytes) {
+  void append_records() {
     const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
     RecordWriter writer(lines_, RecordFormat::json_lines, options_.keys_only);
     // The only possible error is a key with siblings, and its line says so.
-    while (has_records() && lines_.text.size() < bytes)
+    while (has_records() && lines_.text.size() < kTextBytesMax)
       static_cast<void>(
           write_scanned(reply_.records[written_++], options_, origin, reply_.has_ttl, writer));
     if (has_records()) return;
@@ -178,7 +182,6 @@ class Streams::ScanStream final : public Stream {
     HttpHeaders headers{{"Content-Type", kJsonLinesType}, {"Cache-Control", "no-store"}};
     if (has_records() || reply_.more)
       headers.emplace_back("Kv-Cursor", cursor_text(scan.keyspace, next, scan.reverse));
-    exchange_->set_source_bytes(0);
     exchange_->respond({200, std::move(headers), SharedBytes(std::move(lines_.text))});
     return false;
   }
@@ -207,22 +210,18 @@ class Streams::WatchStream final : public Stream {
 
   bool advance() override {
     if (id_ <= owner_.last_id_of_old_token_)
-      return end({ErrorKind::denied, "the token has changed"});
-    if (owner_.is_stopping_) return end({ErrorKind::unavailable, "kv-http is stopping"});
+      failure_ = {ErrorKind::denied, "the token has changed"};
+    if (owner_.is_stopping_ && !failure_)
+      failure_ = {ErrorKind::unavailable, "kv-http is stopping"};
     if (!failure_) run_watcher();
-    for (; !events_.empty() && exchange_->unsent_bytes() < kUnreadBytesMax; events_.pop_front()) {
-      const WatchEvent& event = events_.front();
-      event_bytes_ -= memory_of(event.key, event.record);
-      exchange_->write(framed(watch_line(event, keys_only_)));
-    }
-    exchange_->set_source_bytes(event_bytes_);
-    if (failure_) return !events_.empty() || end(*failure_);
+    write_lines();
+    if (failure_) return !lines_.empty() || end(*failure_);
     if (exchange_->unsent_bytes() < kUnreadBytesMax)
       for (auto& [number, request] : std::exchange(held_, {})) send(number, std::move(request));
     return true;
   }
 
-  bool awaits_values() const override { return !watcher_.is_quiet(); }
+  bool awaits_values() const override { return !watcher_.is_quiet() && held_.empty() && !failure_; }
   Instant next_wake() const override {
     return failure_ ? Instant::max() : std::min(watcher_.next_wake(), next_heartbeat_);
   }
@@ -241,10 +240,13 @@ class Streams::WatchStream final : public Stream {
     if (!actions.events.empty() || actions.trouble)
       begin(sends_events_ ? kEventsType : kJsonLinesType);
     for (WatchEvent& event : actions.events) {
+      // A value would keep its whole frame in memory, with the replies to other requests.
+      for (Sibling& sibling : event.record.siblings)
+        sibling.value = SharedBytes::copy_of(sibling.value.view());
       event_bytes_ += memory_of(event.key, event.record);
-      events_.push_back(std::move(event));
+      lines_.emplace_back(std::move(event));
     }
-    if (actions.trouble && sends_warnings_) report_trouble(*actions.trouble);
+    if (actions.trouble && sends_warnings_) lines_.emplace_back(trouble_line(*actions.trouble));
     if (actions.failure) failure_ = error_of_read(actions.failure->first, actions.failure->second);
     if (now >= next_heartbeat_) {
       // Proxies close a quiet connection. JSON Lines has no comments that could prevent it.
@@ -252,6 +254,16 @@ class Streams::WatchStream final : public Stream {
       next_heartbeat_ = now + 15s;
     }
     std::ranges::move(actions.requests, std::back_inserter(held_));
+  }
+
+  void write_lines() {
+    for (; !lines_.empty() && exchange_->unsent_bytes() < kTextBytesMax; lines_.pop_front()) {
+      const auto* event = std::get_if<WatchEvent>(&lines_.front());
+      if (event != nullptr) event_bytes_ -= memory_of(event->key, event->record);
+      exchange_->write(framed(event != nullptr ? watch_line(*event, keys_only_)
+                                               : std::get<std::string>(lines_.front())));
+    }
+    exchange_->set_source_bytes(event_bytes_);
   }
 
   static WatchTarget target_for(const Route& route, Duration timeout) {
@@ -268,11 +280,11 @@ class Streams::WatchStream final : public Stream {
     return line;
   }
   /// An empty reason means that the trouble is over.
-  void report_trouble(const std::string& reason) {
+  static std::string trouble_line(const std::string& reason) {
     JsonLine line;
     line.text("event", reason.empty() ? "recovered" : "warning");
     if (!reason.empty()) line.text("reason", reason);
-    exchange_->write(framed(line.line()));
+    return line.line();
   }
   bool end(const Error& error) {
     fail_with(error, framed(JsonLine().text("event", "error").text("reason", error.what).line()));
@@ -283,10 +295,10 @@ class Streams::WatchStream final : public Stream {
   const bool keys_only_, sends_warnings_;
   bool sends_events_ = false;
   Instant next_heartbeat_{};
-  std::vector<std::pair<uint64_t, ClientMessage>> held_;  // Until the client reads.
-  std::deque<WatchEvent> events_;                         // They become text as the client reads.
+  std::vector<std::pair<uint64_t, ClientMessage>> held_;     // Until the client reads.
+  std::deque<std::variant<WatchEvent, std::string>> lines_;  // These await the client.
   size_t event_bytes_ = 0;
-  std::optional<Error> failure_;  // It is reported after the events.
+  std::optional<Error> failure_;  // It is reported after the lines.
 };
 
 /// A stream that sends the lines of its request's body through a pipeline.
@@ -339,7 +351,7 @@ class Streams::GetStream final : public BatchStream {
         gets_(exchange_->request.body, route, *pipeline_, owner.timeout_, owner.value_bytes_max_) {
     exchange_->only_reads = true;
   }
-  bool awaits_values() const override { return true; }
+  bool awaits_values() const override { return exchange_->unsent_bytes() == 0; }
 
  private:
   bool step() override {
