@@ -45,12 +45,17 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   return arguments;
 }
 
-/// Asks the coordinator that has made the change first, because another may be paused or lag.
+/// Asks a coordinator that is known to have the latest map first, because another may lag.
+Result<Report> latest_keyspaces(Client& client, Clock& clock, const Endpoint& informed,
+                                Duration timeout) {
+  Result<msg::Told> told = client.ask(informed, "keyspaces", Report(), timeout);
+  if (told && told->answer == Answer::ok) return std::move(told->report);
+  return list_keyspaces(client, clock, timeout);
+}
+
 Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoint& proposer,
                                      const std::string& name, Duration timeout) {
-  const Result<msg::Told> told = client.ask(proposer, "keyspaces", Report(), timeout);
-  if (told && told->answer == Answer::ok) return keyspace_of(told->report, name);
-  const Result<Report> all = list_keyspaces(client, clock, timeout);
+  const Result<Report> all = latest_keyspaces(client, clock, proposer, timeout);
   if (all) return keyspace_of(*all, name);
   // *Unavailable* would claim that nothing was changed.
   return fail(ErrorKind::unknown,
@@ -95,7 +100,8 @@ Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace&
   KV_TRY(check_same_keyspace(held.map, keyspace));
   wait_for_map(session.client(), session.clock(), {held.endpoint, view_of(held.map)},
                held.map.keyspace(keyspace.name)->created, timeout, messages);
-  KV_ASSIGN(const Report all, list_keyspaces(session.client(), session.clock(), timeout));
+  KV_ASSIGN(const Report all,
+            latest_keyspaces(session.client(), session.clock(), held.endpoint, timeout));
   return keyspace_of(all, keyspace.name);
 }
 
