@@ -372,9 +372,11 @@ At the limit of connections, a new one displaces an idle one. If there is none, 
 occupies a connection, and each connection needs up to 64 KiB beyond _http.memory_.
 
 Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A
-write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. As JSON, a value can
-be six times its size. While they await values from the cluster, each reserves up to 1 MiB, and all together up to 32 MiB or three
-quarters of the memory. Some memory is also reserved for _/health_ and _/metrics_, and new requests get 503 earlier:
+write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. Each reserves up to
+1 MiB while it awaits values from the cluster. The reserves total at most 32 MiB or three quarters of the memory, whichever is less.
+As JSON, a value can be six times its size.
+
+Some memory is reserved for _/health_ and _/metrics_, and new requests get 503 earlier:
 
 - a PUT, if unfinished writes use three quarters of the memory;
 - a bulk load, *?get* or *?delete*, if requests and responses use half, or others of these an eighth;

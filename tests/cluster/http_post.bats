@@ -211,7 +211,7 @@ END
   for _ in {1..24}; do
     exec {socket}<>"/dev/tcp/127.0.0.1/$port"
     printf 'GET /v1/%s/?prefix=w&watch HTTP/1.1\r\nHost: localhost\r\n\r\n' "$ap" >&"$socket"
-    read -r -u "$socket" _
+    read -r -t 60 -u "$socket" _
   done
   await 30 curl --silent --fail --output body "$url/v1/$ap/?prefix=z"
   kv-scan --keyspace "$ap" --prefix z --jsonl | cmp - body

@@ -45,7 +45,7 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   return arguments;
 }
 
-/// Asks a coordinator that is known to have the latest map first, because another may lag.
+/// Asks a coordinator that is known to have the keyspace first, because another may lag.
 Result<Report> latest_keyspaces(Client& client, Clock& clock, const Endpoint& informed,
                                 Duration timeout) {
   Result<msg::Told> told = client.ask(informed, "keyspaces", Report(), timeout);

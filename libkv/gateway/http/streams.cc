@@ -46,8 +46,6 @@ class Streams::Stream {
   bool is_closed() const { return exchange_->is_closed(); }
 
  protected:
-  /// Other requests are served after each step of this size.
-  static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
   /// Escapes can make the text six times as large as its records. Beyond this size, the other
   /// records of a reply wait until the client has read the text.
   static constexpr size_t kTextBytesMax = 2 * limits::scan_page_bytes_max;
@@ -210,18 +208,23 @@ class Streams::WatchStream final : public Stream {
 
   bool advance() override {
     if (id_ <= owner_.last_id_of_old_token_)
-      failure_ = {ErrorKind::denied, "the token has changed"};
-    if (owner_.is_stopping_ && !failure_)
-      failure_ = {ErrorKind::unavailable, "kv-http is stopping"};
-    if (!failure_) run_watcher();
-    write_lines();
+      return end({ErrorKind::denied, "the token has changed"});
+    if (owner_.is_stopping_) return end({ErrorKind::unavailable, "kv-http is stopping"});
+    for (const auto& [number, reply] : replies_)
+      gets_ -= std::holds_alternative<msg::GetDone>(reply);
+    failure_ ? replies_.clear() : run_watcher();
+    if (is_client_reading()) write_lines();
+    exchange_->set_source_bytes(event_bytes_);
     if (failure_) return !lines_.empty() || end(*failure_);
-    if (exchange_->unsent_bytes() < kUnreadBytesMax)
-      for (auto& [number, request] : std::exchange(held_, {})) send(number, std::move(request));
+    if (!is_client_reading()) return true;
+    for (auto& [number, request] : std::exchange(held_, {})) {
+      gets_ += std::holds_alternative<msg::ClientGet>(request);
+      send(number, std::move(request));
+    }
     return true;
   }
 
-  bool awaits_values() const override { return !watcher_.is_quiet() && held_.empty() && !failure_; }
+  bool awaits_values() const override { return gets_ > 0; }
   Instant next_wake() const override {
     return failure_ ? Instant::max() : std::min(watcher_.next_wake(), next_heartbeat_);
   }
@@ -229,6 +232,8 @@ class Streams::WatchStream final : public Stream {
  private:
   static constexpr const char* kEventsType = "text/event-stream";
   static constexpr size_t kUnreadBytesMax = 64u << 10;
+
+  bool is_client_reading() const { return exchange_->unsent_bytes() < kUnreadBytesMax; }
 
   void run_watcher() {
     const Instant now = owner_.link_.now();
@@ -263,7 +268,6 @@ class Streams::WatchStream final : public Stream {
       exchange_->write(framed(event != nullptr ? watch_line(*event, keys_only_)
                                                : std::get<std::string>(lines_.front())));
     }
-    exchange_->set_source_bytes(event_bytes_);
   }
 
   static WatchTarget target_for(const Route& route, Duration timeout) {
@@ -298,6 +302,7 @@ class Streams::WatchStream final : public Stream {
   std::vector<std::pair<uint64_t, ClientMessage>> held_;     // Until the client reads.
   std::deque<std::variant<WatchEvent, std::string>> lines_;  // These await the client.
   size_t event_bytes_ = 0;
+  size_t gets_ = 0;               // The number in flight.
   std::optional<Error> failure_;  // It is reported after the lines.
 };
 
@@ -329,6 +334,9 @@ class Streams::BatchStream : public Stream {
   }
 
  protected:
+  /// Other requests are served after each step of this size.
+  static constexpr size_t kStepLines = 256, kStepBytes = 256U << 10;
+
   /// Returns false once the stream is over.
   virtual bool step() = 0;
   void wake_again() { owner_.woken_.push_back(id_); }
