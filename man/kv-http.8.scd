@@ -369,12 +369,12 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 chunked encoding. If a request is too slow, or a chunked body is over 8 MiB too large, the connection is closed.
 
 At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
-occupies a connection, and each connection needs up to 64 KiB beyond _http.memory_.
+occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.
 
 Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A
-write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. Each reserves up to
-1 MiB while it awaits values from the cluster. The reserves total at most 32 MiB or three quarters of the memory, whichever is less.
-As JSON, a value can be six times its size.
+write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. As JSON, a value can
+be six times its size, so up to 32 MiB are reserved while they await values from the cluster. That is never more than three
+quarters of the memory.
 
 Some memory is reserved for _/health_ and _/metrics_, and new requests get 503 earlier:
 

@@ -63,8 +63,8 @@ class HttpExchange {
   void respond(HttpResponse response) { start(std::move(response), Stream::none); }
   /// Begins a response whose body follows by write().
   void begin_stream(HttpResponse head) { start(std::move(head), Stream::open); }
-  void write(BytesView bytes) {
-    if (!is_closed_) unsent_.append(bytes);
+  void write(std::string bytes) {
+    if (!is_closed_) unsent_ = unsent_.empty() ? std::move(bytes) : std::move(unsent_) + bytes;
     notify();
   }
   /// States the memory of the data that the handler has yet to write. The server counts it.

@@ -558,7 +558,8 @@ MHD_Result MicroServer::handle(Connection& connection) {
 }
 
 MHD_Result MicroServer::send_response(Connection& connection) {
-  constexpr size_t kStreamBlockBytes = 32u << 10;
+  // libmicrohttpd allocates this for each stream, but builds chunks in the connection's pool.
+  const size_t block_bytes = connection.lacks_chunks ? 32U << 10 : 1U << 10;
   const HttpExchange& exchange = *connection.exchange;
   if (!exchange.response()) return MHD_NO;
   const HttpResponse& response = *exchange.response();
@@ -570,7 +571,7 @@ MHD_Result MicroServer::send_response(Connection& connection) {
           ? MHD_create_response_from_buffer(response.body.size(),
                                             const_cast<char*>(response.body.view().data()),
                                             MHD_RESPMEM_PERSISTENT)
-          : MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBlockBytes, &on_stream,
+          : MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, block_bytes, &on_stream,
                                               &connection, nullptr);
   if (out == nullptr) return MHD_NO;
   // Version 0.9.75 would send the last chunk even in answer to HEAD. This flag forbids chunks.

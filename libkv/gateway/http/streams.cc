@@ -68,9 +68,9 @@ class Streams::Stream {
     exchange_->begin_stream({200, std::move(headers)});
   }
   /// Once the status has left, only `last_line` and the missing end can tell of the error.
-  void fail_with(const Error& error, BytesView last_line) {
+  void fail_with(const Error& error, std::string last_line) {
     if (!has_begun()) return exchange_->respond(error_response(error));
-    exchange_->write(last_line);
+    exchange_->write(std::move(last_line));
     exchange_->finish(false);
   }
   /// Ends a stream of records with an error. Returns false.
@@ -447,7 +447,7 @@ class Streams::LoadStream final : public BatchStream {
     const size_t end = load_.offset() + kStepBytes;
     for (size_t lines = 0; has_more && lines < kStepLines && load_.offset() <= end; ++lines)
       has_more = load_.append_next_reject(&rejects);
-    exchange_->write(rejects);
+    exchange_->write(std::move(rejects));
     if (!has_more) exchange_->finish(true);
     wake_again();
     return has_more;
@@ -502,12 +502,16 @@ std::optional<HttpResponse> Streams::begin_batch(uint64_t id, const Route& route
   return std::nullopt;
 }
 
-/// A reply and its text take memory before the server can free any, so each stream that awaits
-/// values reserves some. A turn receives only a few large replies, so the reserve has a limit.
+/// A reply and its text take memory before the server can free any, so some is reserved while
+/// streams await values. Each has a share for its reply. They make text one after the other, so
+/// they have common shares for one escaped value and its copy. A turn receives only a few large
+/// replies, so the shares have a limit.
 size_t Streams::held_bytes() const {
-  constexpr size_t kReservesMax = 32;
-  const size_t reserve = std::min(limits::scan_page_bytes_max, link_.memory_bytes() / kReservesMax);
-  return working_bytes_ + pipeline_bytes_ + std::min(awaiting_.size(), kReservesMax) * reserve;
+  constexpr size_t kTextShares = 12, kSharesMax = 32;
+  const size_t share = std::min(limits::scan_page_bytes_max, link_.memory_bytes() / kSharesMax);
+  const size_t shares =
+      awaiting_.empty() ? 0 : std::min(awaiting_.size() + kTextShares, kSharesMax);
+  return working_bytes_ + pipeline_bytes_ + shares * share;
 }
 
 void Streams::advance(const std::function<void()>& after_each) {

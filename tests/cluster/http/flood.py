@@ -48,3 +48,5 @@ def flood(_):
 
 with ThreadPoolExecutor(20) as clients:
     assert sum(clients.map(flood, range(20))) >= 20
+if held:
+    time.sleep(max(0, END - time.monotonic()))  # To hold the connections is part of the flood.
