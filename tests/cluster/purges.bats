@@ -5,7 +5,8 @@ load setup
 
 # assert_each_holds RECORDS: every member holds exactly so many records, including dead ones.
 assert_each_holds() {
-  assert_equal "$(kv-status --json | jq -c '[.members[].keys] | unique')" "[$1]"
+  # The lock holds off random pauses, which could keep a member from answering.
+  assert_equal "$(flock "$BATS_TEST_TMPDIR" kv-status --json | jq -c '[.members[].keys] | unique')" "[$1]"
 }
 
 waits_for_member_3() {

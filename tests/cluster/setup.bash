@@ -23,7 +23,8 @@ keep_cluster_on_disk() {
 # Pauses the cluster's daemons at random from now on. With KV_TEST_PAUSES=1, every test runs under such pauses.
 start_pauses() {
   [[ -z ${pauser-} ]] || return 0
-  "$BATS_TEST_DIRNAME/../cluster/random_pauses" 3>&- &
+  pausing=$(mktemp -p "$BATS_RUN_TMPDIR")
+  "$BATS_TEST_DIRNAME/../cluster/random_pauses" "$pausing" 3>&- &
   pauser=$!
 }
 
@@ -40,7 +41,8 @@ fi
 
 stop_pauses() {
   [[ -n ${pauser-} ]] || return 0
-  kill "$pauser"
+  # A signal could be lost if the process had not started its program yet.
+  rm "$pausing"
   wait "$pauser" || true
   pauser=
 }
