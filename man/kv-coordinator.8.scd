@@ -65,7 +65,9 @@ _coordinator.memory_ (*kv.toml*(5)) is divided as follows.
 :  The newest ones of the client with the most bytes are refused.
 |  unread replies
 :  1/8
-:  Reads of connections with many are refused, and connections that have stopped reading are closed.
+:  Reads of connections that lag are refused, and connections that have stopped reading are closed.
+
+A connection with no unread reply is always served, so each slow client can add one reply to that limit.
 
 The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 

@@ -373,8 +373,8 @@ occupies a connection, and each connection needs up to 32 KiB beyond _http.memor
 
 Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A
 write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. As JSON, a value can
-be six times its size, so up to 32 MiB are reserved while they await values from the cluster. That is never more than three
-quarters of the memory.
+be six times its size, so memory is reserved while they await values from the cluster: 13 MiB for one of them, and up
+to 32 MiB for many. If _http.memory_ is small, so is the reserve, which never exceeds three quarters of it.
 
 Some memory is reserved for _/health_ and _/metrics_, and new requests get 503 earlier:
 

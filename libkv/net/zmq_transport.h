@@ -124,6 +124,7 @@ class ZmqTransport final : public Transport {
   void note_wake(const ZmqDealer& dealer) { redial_at_ = std::min(redial_at_, dealer.next_wake()); }
   void take_names();
 
+  size_t encrypted_bytes(const InboundPeers::Peer& peer) const;
   bool has_room(const ByteCount& peer_unsent, size_t size) const;
   zmq::message_t message_of(Frame frame, const ByteCount& peer_unsent);
   bool send_out(PeerId peer, Frame frame);

@@ -36,7 +36,7 @@ idle_wait_names_member_3() {
   jq -e '.purges_wait_for == [3] and .dead_records < 700' waits || fail "$(<waits)"
   grep -q 'stay on the disks: their purge waits for member 3' said
   await 60 idle_wait_names_member_3
-  [[ $(kv-status --json | jq '.members[0].keys') == 650 ]] || fail "purged without member 3"
+  [[ $(flock "$BATS_TEST_TMPDIR" kv-status --json | jq '.members[0].keys') == 650 ]] || fail "purged without member 3"
   kv-cluster start 3 kv-node
   kv-wait --idle --timeout 120s
   assert_each_holds 50

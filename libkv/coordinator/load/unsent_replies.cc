@@ -9,8 +9,6 @@ namespace kv {
 
 namespace {
 constexpr Duration kBacklogInterval = 50ms, kUnreadMax = 1s;
-/// The copy of a smaller reply is not worth a system call.
-constexpr size_t kLargeReplyBytes = 32U << 10;
 }  // namespace
 
 void UnsentReplies::on_reply(PeerId connection, size_t bytes, Instant now) {
@@ -25,30 +23,18 @@ void UnsentReplies::end_of_turn(Instant now) {
 
 bool UnsentReplies::is_backed_up(PeerId connection) const {
   if (bytes_ < bytes_max_ / 2) return false;
-  const auto found = backlogs_.find(connection);
-  if (found == backlogs_.end()) return false;
-  Backlog backlog = found->second;
-  measure(connection, &backlog);
-  const size_t own = backlog.bytes;
+  const size_t own = transport_.unsent_bytes(connection);
   return own + bytes_ >= bytes_max_ && 2 * own * backlogs_.size() >= bytes_;
-}
-
-void UnsentReplies::measure(PeerId connection, Backlog* backlog) const {
-  const size_t queued = transport_.unsent_bytes(connection);
-  const bool asks_kernel = backlog->largest_reply >= kLargeReplyBytes;
-  backlog->unread_bytes =
-      std::max(queued, asks_kernel ? transport_.bytes_on_the_way(connection) : 0);
-  backlog->bytes = std::min(backlog->unread_bytes, queued + backlog->largest_reply);
 }
 
 void UnsentReplies::measure(Instant now) {
   next_measurement_ = now + kBacklogInterval;
   bytes_ = unmeasured_bytes_ = 0;
   for (auto& [connection, backlog] : backlogs_) {
-    const size_t unread_before = backlog.unread_bytes;
-    measure(connection, &backlog);
-    if (backlog.unread_bytes < unread_before) backlog.read_at = now;
-    bytes_ += backlog.bytes;
+    const size_t bytes = transport_.unsent_bytes(connection);
+    if (bytes < backlog.bytes) backlog.read_at = now;
+    backlog.bytes = bytes;
+    bytes_ += bytes;
   }
   if (bytes_ > bytes_max_) close_stalled(now);
   std::erase_if(backlogs_, [](const auto& each) { return each.second.bytes == 0; });

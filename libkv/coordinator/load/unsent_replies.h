@@ -4,9 +4,6 @@
 // If many connections exceed the budget together, those that have stopped reading are closed, the
 // largest first.
 //
-// libzmq releases the frame that it is sending as soon as it has an encrypted copy. That copy stays
-// until the kernel has taken it, so a connection with bytes in the kernel is charged for one reply.
-//
 // Not thread-safe.
 #pragma once
 
@@ -33,10 +30,8 @@ class UnsentReplies {
  private:
   struct Backlog {
     size_t bytes = 0, largest_reply = 0;
-    size_t unread_bytes = 0;  ///< Includes those in the kernel.
-    Instant read_at{};        ///< When it was last seen to shrink.
+    Instant read_at{};  ///< When it was last seen to shrink.
   };
-  void measure(PeerId connection, Backlog* backlog) const;
   void measure(Instant now);
   void close_stalled(Instant now);
 

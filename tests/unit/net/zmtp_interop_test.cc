@@ -228,6 +228,26 @@ TEST_P(Encrypted, LibzmqTalksToItself) {
 }
 
 // As while a cluster's key is changed: the server has the new one already.
+TEST_P(Encrypted, AFrameCountsAsUnsentUntilTheKernelHasTakenItsCopy) {
+  constexpr size_t kBytes = 40U << 20;
+  TestLoop server(server_options());
+  ASSERT_TRUE(server.transport().bind(endpoint("s")));
+  auto connecting = std::async([this, to = endpoint("s")] {
+    auto connection = connected(to, with(cluster, cluster.public_key));
+    EXPECT_TRUE(connection && connection->send("?", clock.limit()));
+    return connection;
+  });
+  ASSERT_TRUE(server.until_got(1));
+  const auto client = connecting.get();
+  const PeerId peer = server.handler.got[0].from;
+  ASSERT_TRUE(server.transport().send(peer, Frame(std::string(kBytes, 'x'))));
+  // Bytes in the kernel show that libzmq has encrypted the frame.
+  ASSERT_TRUE(server.until([&] { return server.transport().bytes_on_the_way(peer) > kBytes; }));
+  EXPECT_TRUE(server.until([&] { return server.transport().unsent_bytes(peer) == kBytes; }));
+  EXPECT_TRUE(client->receive(clock.limit()));
+  EXPECT_TRUE(server.until([&] { return server.transport().unsent_bytes(peer) == 0; }));
+}
+
 TEST_P(Encrypted, WhoKnowsTwoKeysReachesAServerWithEither) {
   const KeyPair next = new_key_pair();
   EventLoopOptions changed;
