@@ -1,6 +1,7 @@
 #include "libkv/coordinator/load/unsent_replies.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "libkv/base/limits.h"
@@ -35,6 +36,9 @@ void UnsentReplies::measure(Instant now) {
     if (bytes < backlog.bytes) backlog.read_at = now;
     backlog.bytes = bytes;
     bytes_ += bytes;
+    if (bytes == 0) continue;
+    const size_t in_kernel = std::max(transport_.bytes_on_the_way(connection), bytes) - bytes;
+    if (std::exchange(backlog.kernel_bytes, in_kernel) != in_kernel) backlog.moved_at = now;
   }
   if (bytes_ > bytes_max_) close_stalled(now);
   std::erase_if(backlogs_, [](const auto& each) { return each.second.bytes == 0; });
@@ -48,7 +52,11 @@ void UnsentReplies::close_stalled(Instant now) {
     // A frame counts in full until its last byte has left.
     const Duration patience =
         (is_urgent ? kUnreadMax / 4 : kUnreadMax) + patience_for(backlog.largest_reply);
-    if (2 * backlog.bytes * backlogs_.size() >= bytes_ && now - backlog.read_at >= patience)
+    const bool may_be_slow =
+        !is_urgent || backlog.bytes <= backlog.largest_reply + limits::frame_bytes_target;
+    const Instant active_at =
+        may_be_slow ? std::max(backlog.read_at, backlog.moved_at) : backlog.read_at;
+    if (2 * backlog.bytes * backlogs_.size() >= bytes_ && now - active_at >= patience)
       stalled.emplace_back(backlog.bytes, connection);
   }
   std::ranges::sort(stalled, std::greater());

@@ -2,7 +2,7 @@
 //
 // A connection may hold as much of the budget as remains free; beyond that, its reads are refused.
 // If many connections exceed the budget together, those that have stopped reading are closed, the
-// largest first.
+// largest first. Far beyond the budget, so are those that read slowly and hold several replies.
 //
 // Not thread-safe.
 #pragma once
@@ -31,6 +31,8 @@ class UnsentReplies {
   struct Backlog {
     size_t bytes = 0, largest_reply = 0;
     Instant read_at{};  ///< When it was last seen to shrink.
+    size_t kernel_bytes = 0;
+    Instant moved_at{};  ///< When those were last seen to change.
   };
   void measure(Instant now);
   void close_stalled(Instant now);

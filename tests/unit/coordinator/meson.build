@@ -1,6 +1,7 @@
 unit_tests += {'coordinator': files(
   'coordinator_service_test.cc',
   'load/request_admission_test.cc',
+  'load/unsent_replies_test.cc',
   'group_desk_test.cc',
   'map_confirmation_test.cc',
   'put_get_world_test.cc',

@@ -227,7 +227,6 @@ TEST_P(Encrypted, LibzmqTalksToItself) {
   EXPECT_EQ(client.handler.got[0].bytes, "x");
 }
 
-// As while a cluster's key is changed: the server has the new one already.
 TEST_P(Encrypted, AFrameCountsAsUnsentUntilTheKernelHasTakenItsCopy) {
   constexpr size_t kBytes = 40U << 20;
   TestLoop server(server_options());
@@ -248,6 +247,7 @@ TEST_P(Encrypted, AFrameCountsAsUnsentUntilTheKernelHasTakenItsCopy) {
   EXPECT_TRUE(server.until([&] { return server.transport().unsent_bytes(peer) == 0; }));
 }
 
+// As while a cluster's key is changed: the server has the new one already.
 TEST_P(Encrypted, WhoKnowsTwoKeysReachesAServerWithEither) {
   const KeyPair next = new_key_pair();
   EventLoopOptions changed;
