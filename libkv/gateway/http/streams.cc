@@ -19,9 +19,8 @@ namespace kv::http {
 namespace {
 
 size_t memory_of(BytesView key, const Record& record) {
-  size_t bytes = sizeof record + key.size();
-  for (const Sibling& sibling : record.siblings) bytes += sizeof sibling + sibling.value.size();
-  return bytes;
+  return key.size() + sizeof record + record.siblings.size() * sizeof(Sibling) +
+         record.value_bytes();
 }
 
 }  // namespace
