@@ -62,13 +62,15 @@ END
 @test "a long file needs no more memory than a short one" {
   use_shared_cluster 1 --partitions 4
   local rows
-  # Even the short one must last until the client's window has opened.
+  # A request in flight takes about 1.5 KiB, and the client's window depends on the machine's load. Only one write
+  # of a key is in flight, so with 400 keys the window changes the peak by less than 1 MiB.
   for rows in 60000 600000; do
-    seq "$rows" | awk '{ printf "key-%d,%d\r\n", $1 % 5000, $1 }' >rows.csv
+    seq "$rows" | awk '{ printf "key-%d,%d\r\n", $1 % 400, $1 }' >rows.csv
     /usr/bin/python3 -c 'import resource, subprocess
 subprocess.run(["kv-put", "--csv"], check=True)
 print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' <rows.csv >"peak-$rows"
-    tail -n 5000 rows.csv | LC_ALL=C sort | cmp <(kv-scan --csv) -
+    echo "$rows rows peaked at $(<"peak-$rows") KiB"
+    tail -n 400 rows.csv | LC_ALL=C sort | cmp <(kv-scan --csv) -
   done
   (($(<peak-600000) < $(<peak-60000) + 2048))
 }
