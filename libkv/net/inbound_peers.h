@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "libkv/base/bytes.h"
+#include "libkv/net/encrypted_copy.h"
 #include "libkv/transport/transport.h"
 #include "libkv/zmtp/zmtp_codec.h"
 
@@ -36,12 +37,12 @@ class InboundPeers {
     PeerId id = PeerId::none;
     std::string routing_id;
     int connection = -1;
-    ZmtpEnvelope envelope;         ///< Of its last message; it wants the same back.
-    ByteCount unsent;              ///< Made by the first large frame sent to it.
-    std::string key = {};          ///< Public, of a client; empty: a member's, or not encrypted.
-    uint64_t ticket = 0;           ///< With `connection`, its ConnectionName.
-    Duration handshake_time{};     ///< See ZmqDoor.
-    size_t large_frame_bytes = 0;  ///< The size of the last large frame that was sent to it.
+    ZmtpEnvelope envelope;      ///< Of its last message; it wants the same back.
+    ByteCount unsent;           ///< Made by the first large frame sent to it.
+    std::string key = {};       ///< Public, of a client; empty: a member's, or not encrypted.
+    uint64_t ticket = 0;        ///< With `connection`, its ConnectionName.
+    Duration handshake_time{};  ///< See ZmqDoor.
+    std::shared_ptr<EncryptedCopy> copy = {};  ///< Made by the first frame that needs it.
   };
 
   /// REQUIRES: peers_max > 0.

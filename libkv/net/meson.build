@@ -1,4 +1,5 @@
 room_sources += files(
+  'encrypted_copy.cc',
   'event_loop.cc',
   'inbound_peers.cc',
   'ipc_bind.cc',

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include <poll.h>
-
 #include "libkv/base/assert.h"
 #include "libkv/net/ipc_bind.h"
 #include "libkv/net/local_transport.h"
@@ -19,8 +17,6 @@ constexpr uint64_t kNamesToken = LocalTransport::kLocalBit - 1;  // No peer come
 constexpr uint64_t kDoorToken = kNamesToken - 1;
 /// This bit beside a peer's number marks the socket that tells of its connection.
 constexpr uint64_t kMonitorBit = LocalTransport::kLocalBit >> 1;
-/// To count the encrypted copy of a smaller frame is not worth a system call.
-constexpr size_t kLargeFrameBytes = 32U << 10;
 
 /// The header of ZMTP and the box of CURVE add no more than this to a part.
 constexpr uint64_t kPartOverheadBytes = 48;
@@ -193,19 +189,14 @@ bool ZmqTransport::send(PeerId peer, Frame frame) {
   return is_inbound(peer) ? send_back(peer, std::move(frame)) : send_out(peer, std::move(frame));
 }
 
-/// libzmq releases a frame as soon as it has an encrypted copy, and keeps that copy for as long as
-/// the socket is full. The peer's last large frame stands in for it.
-size_t ZmqTransport::encrypted_bytes(const InboundPeers::Peer& peer) const {
-  if (peer.large_frame_bytes == 0 || options_.keys.is_none() ||
-      door_.state({peer.connection, peer.ticket}) != OpenConnections::State::open)
-    return 0;
-  pollfd room{peer.connection, POLLOUT, 0};
-  return ::poll(&room, 1, 0) == 0 ? peer.large_frame_bytes : 0;
-}
-
 size_t ZmqTransport::unsent_bytes(PeerId peer) const {
-  if (const InboundPeers::Peer* const inbound = inbound_.known(peer))
-    return inbound->unsent ? inbound->unsent->load() + encrypted_bytes(*inbound) : 0;
+  if (const InboundPeers::Peer* const inbound = inbound_.known(peer)) {
+    // This is read first, because a frame leaves it only after its copy is counted.
+    const size_t queued = inbound->unsent ? inbound->unsent->load() : 0;
+    const bool has_copy = inbound->copy && door_.state({inbound->connection, inbound->ticket}) ==
+                                               OpenConnections::State::open;
+    return queued + (has_copy ? inbound->copy->bytes() : 0);
+  }
   const ZmqDealer* const dealer = dealer_of(peer);
   return dealer != nullptr ? dealer->unsent()->load() : 0;
 }
@@ -226,9 +217,10 @@ bool ZmqTransport::has_room(const ByteCount& peer_unsent, size_t size) const {
          all + size <= options_.queued_bytes_max;
 }
 
-zmq::message_t ZmqTransport::message_of(Frame frame, const ByteCount& peer_unsent) {
+zmq::message_t ZmqTransport::message_of(Frame frame, const ByteCount& peer_unsent,
+                                        std::shared_ptr<EncryptedCopy> copy) {
   if (frame.size() < options_.shared_bytes_min) return zmq::message_t(frame.view());
-  return shared_message(std::move(frame), peer_unsent, unsent_);
+  return shared_message(std::move(frame), peer_unsent, unsent_, std::move(copy));
 }
 
 bool ZmqTransport::count_sent(Sent outcome, size_t size) {
@@ -269,8 +261,10 @@ bool ZmqTransport::send_back(PeerId peer, Frame frame) {
   if (!to->envelope.correlation.empty())
     KV_ASSERT(send_part(router, zmq::message_t(to->envelope.correlation), true) == Sent::done);
   if (to->envelope.delimited) KV_ASSERT(send_part(router, zmq::message_t(), true) == Sent::done);
-  KV_ASSERT(send_part(router, message_of(std::move(frame), to->unsent), false) == Sent::done);
-  if (size >= kLargeFrameBytes) to->large_frame_bytes = size;
+  const bool counts_copy = size >= EncryptedCopy::kFrameBytesMin && !options_.keys.is_none();
+  if (counts_copy && !to->copy) to->copy = std::make_shared<EncryptedCopy>(to->connection);
+  zmq::message_t body = message_of(std::move(frame), to->unsent, counts_copy ? to->copy : nullptr);
+  KV_ASSERT(send_part(router, std::move(body), false) == Sent::done);
   return count_sent(Sent::done, size);
 }
 

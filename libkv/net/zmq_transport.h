@@ -124,9 +124,9 @@ class ZmqTransport final : public Transport {
   void note_wake(const ZmqDealer& dealer) { redial_at_ = std::min(redial_at_, dealer.next_wake()); }
   void take_names();
 
-  size_t encrypted_bytes(const InboundPeers::Peer& peer) const;
   bool has_room(const ByteCount& peer_unsent, size_t size) const;
-  zmq::message_t message_of(Frame frame, const ByteCount& peer_unsent);
+  zmq::message_t message_of(Frame frame, const ByteCount& peer_unsent,
+                            std::shared_ptr<EncryptedCopy> copy = nullptr);
   bool send_out(PeerId peer, Frame frame);
   bool send_back(PeerId peer, Frame frame);
   bool count_sent(Sent outcome, size_t size);

@@ -6,6 +6,8 @@
 #include <poll.h>
 #include <zmq.hpp>
 
+#include "libkv/base/random.h"
+#include "libkv/net/encrypted_copy.h"
 #include "libkv/zmtp/zmtp_connection.h"
 #include "tests/unit/net/loop_fixture.h"
 
@@ -239,12 +241,28 @@ TEST_P(Encrypted, AFrameCountsAsUnsentUntilTheKernelHasTakenItsCopy) {
   ASSERT_TRUE(server.until_got(1));
   const auto client = connecting.get();
   const PeerId peer = server.handler.got[0].from;
-  ASSERT_TRUE(server.transport().send(peer, Frame(std::string(kBytes, 'x'))));
-  // Bytes in the kernel show that libzmq has encrypted the frame.
-  ASSERT_TRUE(server.until([&] { return server.transport().bytes_on_the_way(peer) > kBytes; }));
-  EXPECT_TRUE(server.until([&] { return server.transport().unsent_bytes(peer) == kBytes; }));
-  EXPECT_TRUE(client->receive(clock.limit()));
-  EXPECT_TRUE(server.until([&] { return server.transport().unsent_bytes(peer) == 0; }));
+  Transport& transport = server.transport();
+  Random random(1);
+  for (int round = 0; round < 4; ++round) {
+    // The kernel takes the first frame at once. The other small ones wait behind the large one.
+    const auto small = [&random] {
+      return EncryptedCopy::kFrameBytesMin / 2 + random.below(32U << 10);
+    };
+    const std::vector<size_t> sizes{small(), kBytes, small(), small()};
+    for (const size_t size : sizes)
+      ASSERT_TRUE(transport.send(peer, Frame(std::string(size, 'x'))));
+    const size_t held = kBytes + sizes[2] + sizes[3];
+    // More bytes in the kernel than the first frame has show that the large one is encrypted.
+    size_t least = held;
+    ASSERT_TRUE(server.until([&] {
+      least = std::min(least, transport.unsent_bytes(peer));
+      return transport.bytes_on_the_way(peer) > held + 2 * sizes[0];
+    }));
+    EXPECT_EQ(least, held);
+    EXPECT_TRUE(server.until([&] { return transport.unsent_bytes(peer) == held; }));
+    for (const size_t size : sizes) EXPECT_EQ(client->receive(clock.limit())->size(), size);
+    EXPECT_TRUE(server.until([&] { return transport.unsent_bytes(peer) == 0; }));
+  }
 }
 
 // As while a cluster's key is changed: the server has the new one already.
