@@ -67,7 +67,8 @@ _coordinator.memory_ (*kv.toml*(5)) is divided as follows.
 :  1/8
 :  Reads of connections that lag are refused, and connections that have stopped reading are closed.
 
-A connection with no unread reply is always served, so each slow client can add one reply to that limit.
+A connection with no unread reply is still served, so slow clients can exceed that limit. Beyond 1.5 times the limit, slow
+connections that hold several replies are closed, too. Beyond twice the limit, all gets and pages of 64 KiB or more are refused.
 
 The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 

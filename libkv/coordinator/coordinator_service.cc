@@ -546,7 +546,13 @@ void CoordinatorService::reply(PeerId client, const ClientReply& reply) {
     return transactions_.on_reply(std::get<msg::PutDone>(reply), moment(environment_.clock.now()));
   if (answers_step(reply)) return outbox_.add(client, std::get<msg::PutDone>(reply));
   const auto* got = std::get_if<msg::GetDone>(&reply);
-  if (got != nullptr && refuses_read<msg::GetDone>(client, got->id)) return;
+  if (got != nullptr && (refuses_read<msg::GetDone>(client, got->id) ||
+                         refuses_values<msg::GetDone>(client, got->id, got->record.value_bytes())))
+    return;
+  const auto* page = std::get_if<msg::ScanDone>(&reply);
+  if (page != nullptr &&
+      refuses_values<msg::ScanDone>(client, page->id, served_bytes(reply).value_or(0)))
+    return;
   requests_.note_outcome(reply);
   send_reply(client, reply);
 }

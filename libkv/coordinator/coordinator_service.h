@@ -141,6 +141,8 @@ class CoordinatorService final : public LoopHandler {
   void start_waiting();
   template <typename Reply>
   bool refuses_read(PeerId client, msg::RequestId id);
+  template <typename Reply>
+  bool refuses_values(PeerId client, msg::RequestId id, size_t bytes);
   MemberNumber slow_replica(const TrafficStats::Request& request, Duration took) const;
   void hedge_late_gets(Instant now);
   void pin_minters();
@@ -262,6 +264,16 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
   ++counters_.busy;
   refuse<Reply>(client, id, Answer::busy,
                 overloaded_detail("this connection has not read its earlier replies"));
+  return true;
+}
+
+/// Refuses a read, and returns true, if slow clients have left no room for its values.
+template <typename Reply>
+bool CoordinatorService::refuses_values(PeerId client, msg::RequestId id, size_t bytes) {
+  if (!unsent_.lacks_room_for(bytes)) return false;
+  ++counters_.busy;
+  refuse<Reply>(client, id, Answer::busy,
+                overloaded_detail("replies to slow clients fill their part of coordinator.memory"));
   return true;
 }
 

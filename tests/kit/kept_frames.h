@@ -21,13 +21,14 @@ class KeptFrames final : public Transport {
     frames.emplace_back(to, std::move(frame));
     return true;
   }
-  size_t unsent_bytes(PeerId) const override { return 0; }
+  size_t unsent_bytes(PeerId peer) const override { return peer == lagging ? lagging_bytes : 0; }
   bool is_away(PeerId peer) const override { return all_away || peer == away; }
   LinkState measure(PeerId peer, Instant) override {
     if (!lossy) return {};
     return {.round_trip = 1ms, .timeouts = peer == lossy ? 1U : 0U};
   }
-  std::optional<PeerId> away, lossy;
+  std::optional<PeerId> away, lossy, lagging;
+  size_t lagging_bytes = 0;
   bool all_away = false;
   std::vector<std::pair<PeerId, Frame>> frames;
 

@@ -28,6 +28,11 @@ bool UnsentReplies::is_backed_up(PeerId connection) const {
   return own + bytes_ >= bytes_max_ && 2 * own * backlogs_.size() >= bytes_;
 }
 
+bool UnsentReplies::lacks_room_for(size_t bytes) const {
+  constexpr size_t kSocketBufferBytes = 64U << 10;  // The kernel takes a smaller reply at once.
+  return bytes_ >= 2 * bytes_max_ && bytes >= kSocketBufferBytes;
+}
+
 void UnsentReplies::measure(Instant now) {
   next_measurement_ = now + kBacklogInterval;
   bytes_ = unmeasured_bytes_ = 0;

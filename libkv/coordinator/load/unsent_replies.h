@@ -3,6 +3,8 @@
 // A connection may hold as much of the budget as remains free; beyond that, its reads are refused.
 // If many connections exceed the budget together, those that have stopped reading are closed, the
 // largest first. Far beyond the budget, so are those that read slowly and hold several replies.
+// A slow connection with one reply is left to finish, since it would only ask again. So beyond
+// twice the budget, no connection gets a large reply.
 //
 // Not thread-safe.
 #pragma once
@@ -25,6 +27,8 @@ class UnsentReplies {
   void end_of_turn(Instant now);
   /// Returns true if the connection should get no further values.
   bool is_backed_up(PeerId connection) const;
+  /// Returns true if no connection should get values of this size.
+  bool lacks_room_for(size_t bytes) const;
   size_t bytes() const { return bytes_; }
 
  private:

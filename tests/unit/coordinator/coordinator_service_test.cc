@@ -102,6 +102,8 @@ class CoordinatorServiceTest : public ::testing::Test {
   void on(msg::Read&& read) { reads.push_back(read.id); }
   void on(msg::PutDone&& done) { puts[done.id] = done; }
   void on(msg::GetDone&& done) { gets[done.id] = done; }
+  void on(msg::ScanPage&& page) { reads.push_back(page.id); }
+  void on(msg::ScanDone&& done) { pages[done.id] = done; }
   void on(msg::Ask&& ask) { asked.push_back(ask.id); }
   void on(msg::Told&& told) { answers.push_back(std::move(told)); }
 
@@ -124,6 +126,7 @@ class CoordinatorServiceTest : public ::testing::Test {
   std::vector<msg::Told> answers;
   std::map<msg::RequestId, msg::PutDone> puts;
   std::map<msg::RequestId, msg::GetDone> gets;
+  std::map<msg::RequestId, msg::ScanDone> pages;
 };
 
 TEST_F(CoordinatorServiceTest, RequestsBeyondTheWindowWaitAndThoseBeyondTheMemoryAreRefusedLater) {
@@ -604,6 +607,51 @@ TEST_F(CoordinatorServiceTest, RecordsThatCameForGetsCount) {
   give(kNode, same);
   EXPECT_EQ(gets[1].answer, Answer::ok);
   EXPECT_EQ(mints.size(), 1u);
+}
+
+TEST_F(CoordinatorServiceTest, WhileSlowClientsHoldAQuarterOfTheMemoryOnlySmallReadsAreServed) {
+  const CoordinatorSettings settings;
+  start(settings);
+  msg::RequestId id = 0;
+  // Returns the answers to a get and to a scan of one value.
+  const auto read = [&](PeerId client, size_t bytes) {
+    Record record;
+    Sibling& sibling = record.siblings.emplace_back();
+    sibling.dot = {Actor(1, 7), 1};
+    sibling.value = SharedBytes(std::string(bytes, 'v'));
+    record.context.see(sibling.dot);
+    const SharedBytes key("k");
+    give(client, msg::ClientGet{.id = ++id, .time_left = 5s, .keyspace = "t", .key = key});
+    msg::ReadDone done;
+    done.id = reads.back();
+    done.epoch = 41;
+    done.digest = digest_of(record);
+    done.has_record = true;
+    done.record = record;
+    give(kNode, done);
+    msg::ClientScan scan;
+    scan.id = ++id;
+    scan.time_left = 5s;
+    scan.keyspace = "t";
+    give(client, scan);
+    msg::ScanPageDone page;
+    page.id = reads.back();
+    page.epoch = 41;
+    page.records.push_back({key, record});
+    page.exhausted = true;
+    give(kNode, page);
+    return std::pair(gets.at(id - 1).answer, pages.at(id).answer);
+  };
+  constexpr std::pair kServed(Answer::ok, Answer::ok), kRefused(Answer::busy, Answer::busy);
+  transport.lagging = PeerId{99};
+  EXPECT_EQ(read(PeerId{99}, 100), kServed);
+  Instant now = scheduler.now();
+  for (const size_t missing : {1U, 0U, 1U}) {
+    transport.lagging_bytes = settings.memory_bytes / 4 - missing;
+    service->end_of_turn(now += 100ms);
+    EXPECT_EQ(read(kClient, 100), kServed);
+    EXPECT_EQ(read(kClient, 100'000), missing > 0 ? kServed : kRefused);
+  }
 }
 
 // A client gives each of five endpoints a fifth of its five seconds.
