@@ -48,12 +48,21 @@ TEST_F(KeyTransactionTest, CommandsOnTheSameKeysShareOneCommit) {
 }
 
 TEST_F(KeyTransactionTest, ACommandIsNeverAnsweredFromASnapshotThatBeganBeforeIt) {
+  // The second command needs another connection, or it would wait for the first one's reply.
+  const auto other = std::make_shared<Conversation>(shared_, 2, [] {});
   send("copy a b");
-  step([this](ClientReply&) {
+  step([this, &other](ClientReply&) {
     cluster_.store("a", "new");
-    send("copy a b");
+    other->receive("copy a b\n");
+    other->advance();
+    advance();
   });
-  EXPECT_EQ(finish(), ":0 :1");
+  for (int i = 0; i < 100 && other->has_commands_in_flight(); ++i) {
+    step();
+    other->advance();
+  }
+  EXPECT_EQ(finish(), ":0");
+  EXPECT_EQ(other->output(), ":1\r\n");
 }
 
 TEST_F(KeyTransactionTest, ACopyMayNameOnlyTheSelectedDatabase) {

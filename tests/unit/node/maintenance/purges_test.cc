@@ -443,6 +443,19 @@ TEST_F(PurgesTest, FallbacksTakeNoHintOfAnEarlierRound) {
   EXPECT_EQ(status().behind, std::vector<PartitionKey>{partition("k")}) << "it holds the purge up";
 }
 
+// In the node's own round, a read repair could store the hint's value after its purge.
+TEST_F(PurgesTest, AReadOfAHintHasTheRoundOfTheHint) {
+  open(4, purging(5, 3, 0));
+  msg::Merge hint = merge_of("k", foreign(2, 1, "w"), {1});
+  hint.round = 3;
+  merge(hint);
+  replica->set_map(purging(6, 4, 1));
+  run();
+  EXPECT_EQ(read("no hint").round, 4u);
+  EXPECT_EQ(values(read("k").record), std::vector<std::string>{"w"});
+  EXPECT_EQ(read("k").round, 3u);
+}
+
 TEST_F(PurgesTest, AHintThatComesBackWithAnEarlierDiskIsPassedOver) {
   open(4);
   merge("k", foreign(2, 1, "delivered, deleted and purged"), {1});
