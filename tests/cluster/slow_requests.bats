@@ -92,3 +92,25 @@ setup_slow_member() { # COUNT: the last member is behind a link of 2 Mbit/s with
   assert [ $(($(carried_to_member) - before)) -lt 1300000 ]
   kv-keyspace alter sessions --strict --endpoint "$(endpoint_of 1 coordinator)"
 }
+
+@test "slow readers of large values take turns within a coordinator's memory, and none is closed" {
+  export KV_COORDINATOR_MEMORY=128MiB KV_VALUE_BYTES_MAX=8MiB
+  setup_slow_member 1
+  head -c 8000000 /dev/urandom >value
+  kv-put key --file value
+  set_link 1e8 5
+  local reader readers=()
+  for reader in {1..24}; do
+    in_background kv-get --timeout 2m key >"got.$reader"
+    readers+=("${helpers[-1]}")
+  done
+  for reader in {1..24}; do
+    wait "${readers[reader - 1]}"
+    cmp value "got.$reader"
+  done
+  kv-metrics >metrics
+  grep -q '^kv_coordinator_busy{.*} [1-9]' metrics
+  grep -q '^kv_coordinator_connections_dismissed_total{.*} 0$' metrics
+  awk '$1 == "VmHWM:" { print; exit $2 > 128 * 1024 }' \
+    "/proc/$(kv-cluster pids | awk '$2 == "kv-coordinator" { print $3 }')/status"
+}
