@@ -68,7 +68,9 @@ _coordinator.memory_ (*kv.toml*(5)) is divided as follows.
 :  Reads of connections that lag are refused, and connections that have stopped reading are closed.
 
 A connection with no unread reply is still served, so slow clients can exceed that limit. Beyond 1.5 times the limit, slow
-connections that hold several replies are closed, too. Beyond twice the limit, all gets and pages of 64 KiB or more are refused.
+connections that hold several replies are closed, too. Beyond twice the limit, a get or a page of a scan is refused as busy
+if its reply has 64 KiB or more. This affects fast clients, too, which try other coordinators until their timeout. The values that
+a transaction has read are always sent.
 
 The rest is for the queues of the network; see FLOODS in *kv-network*(7).
 

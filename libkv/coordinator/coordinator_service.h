@@ -267,13 +267,13 @@ bool CoordinatorService::refuses_read(PeerId client, msg::RequestId id) {
   return true;
 }
 
-/// Refuses a read, and returns true, if slow clients have left no room for its values.
+/// Refuses a read, and returns true, if unsent replies have left no room for its values.
 template <typename Reply>
 bool CoordinatorService::refuses_values(PeerId client, msg::RequestId id, size_t bytes) {
   if (!unsent_.lacks_room_for(bytes)) return false;
   ++counters_.busy;
-  refuse<Reply>(client, id, Answer::busy,
-                overloaded_detail("replies to slow clients fill their part of coordinator.memory"));
+  // Without the mark of overload, the client goes on to another coordinator.
+  refuse<Reply>(client, id, Answer::busy, "unsent replies fill their part of coordinator.memory");
   return true;
 }
 

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/protocol/messages/detail_codes.h"
 #include "tests/kit/kept_frames.h"
 #include "tests/kit/small_ring.h"
 #include "tests/sim/sim_environment.h"
@@ -651,6 +652,7 @@ TEST_F(CoordinatorServiceTest, WhileSlowClientsHoldAQuarterOfTheMemoryOnlySmallR
     service->end_of_turn(now += 100ms);
     EXPECT_EQ(read(kClient, 100), kServed);
     EXPECT_EQ(read(kClient, 100'000), missing > 0 ? kServed : kRefused);
+    EXPECT_FALSE(pages.at(id).detail.starts_with(kOverloadedMark)) << "the client would stay here";
   }
 }
 
