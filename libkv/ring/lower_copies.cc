@@ -67,13 +67,13 @@ class RowLowering {
     });
   }
 
-  /// Returns true if a replica that is read has lost data. Reads then need the other slots, and so
-  /// does its refill.
+  /// Returns true if a replica that is read has lost data, and is not back in rounds yet. Reads
+  /// then need the other slots, and so does its refill.
   bool has_silent_replica() const {
     return std::ranges::any_of(row_.slots, [this](const Slot& slot) {
       const auto word = words_.find(slot.owner);
       return slot.stage != SlotStage::drop_unread && word != words_.end() &&
-             word->second.silent.contains(key_);
+             (word->second.silent.contains(key_) || word->second.returning.contains(key_));
     });
   }
 

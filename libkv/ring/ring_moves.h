@@ -35,8 +35,8 @@ struct MoveWord {
   std::set<PartitionKey> filling;
   std::set<PartitionKey> hints;  ///< It leaves these, and still has hints.
   /// Its copies with linearizable keys that had lost something: not level yet, and those that wait
-  /// for a change of their row to take part in rounds again. While N falls, `silent` has ap copies,
-  /// too.
+  /// for a change of their row to take part in rounds again. While N falls, `silent` also has ap
+  /// copies, and those that are compared again after that change.
   std::set<PartitionKey> silent, returning;
 };
 /// Members that did not answer are missing.

@@ -88,8 +88,12 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
   for (const PartitionKey& partition : core_.partitions.refilling.list())
     if (has_registers(partition) || is_lowered(*core_.partitions.map, partition))
       told.silent.push_back(partition);
-  for (const auto& [partition, changed] : core_.partitions.refilling.returning())
+  for (const auto& [partition, changed] : core_.partitions.refilling.returning()) {
     if (changed != 0) told.returning.push_back(partition);
+    // Its last comparison may need a round, and so the replica that is to be dropped.
+    if (changed == 0 && is_lowered(*core_.partitions.map, partition))
+      told.silent.push_back(partition);
+  }
   for (const Placement& placement : core_.partitions.map->placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};

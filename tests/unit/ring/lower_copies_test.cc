@@ -232,13 +232,15 @@ TEST(LowerCopiesTest, TheLastLivingReplicaIsNotDropped) {
 }
 
 TEST(LowerCopiesTest, AStepIsUndoneWhileAReplicaRefills) {
-  ClusterMap map = altered(map_with(3, {.kind = KeyspaceKind::cp}), {.n = 2});
-  ASSERT_TRUE(advance_moves(&map));
-  MoveWords words = words_of_all(map);
-  words[1].silent.insert({1, 0});
-  map = take_steps(map, words).next.value();
-  EXPECT_TRUE(std::ranges::all_of(first_row(map).slots, &Slot::is_stable));
-  EXPECT_FALSE(take_steps(map, words).next);
+  for (const auto stage : {&MoveWord::silent, &MoveWord::returning}) {
+    ClusterMap map = altered(map_with(3, {.kind = KeyspaceKind::cp}), {.n = 2});
+    ASSERT_TRUE(advance_moves(&map));
+    MoveWords words = words_of_all(map);
+    (words[1].*stage).insert({1, 0});
+    map = take_steps(map, words).next.value();
+    EXPECT_TRUE(std::ranges::all_of(first_row(map).slots, &Slot::is_stable));
+    EXPECT_FALSE(take_steps(map, words).next);
+  }
 }
 
 TEST(LowerCopiesTest, CancellingRestoresTheRowsAndQuorumsAlsoWhileAMemberIsDown) {

@@ -292,6 +292,13 @@ TEST_F(RegistersTest, WhoHasLostDataIsSilentUntilItsRowHasChangedOnceMore) {
   EXPECT_EQ(prepare(20'000'000).answer, Answer::refilling);
   replica->on({1}, msg::OwedList{});
   EXPECT_NE(std::ranges::count(answers.last<msg::OwedTold>().refilling, place("k")), 0);
+  // Until then, a lowering of N must keep the other replicas.
+  ClusterMap falling = *map_with_rows(10, [](PartitionRow&) {});
+  falling.placements[0].target_n = 2;
+  replica->set_map(share(std::move(falling)));
+  run();
+  replica->on({1}, msg::MoveStatus{1, replica->epoch()});
+  EXPECT_EQ(std::ranges::count(answers.last<msg::MoveStatusTold>().silent, place("k")), 1);
   paid.epoch = replica->epoch();
   replica->on({1}, paid);
   EXPECT_EQ(prepare(20'000'000).answer, Answer::ok);
