@@ -132,6 +132,7 @@ LoweringStep next_lowering_step(const ClusterMap& map, const Placement& placemen
     if (const auto slot = std::ranges::find_if(slots, &Slot::is_dropping); slot != slots.end()) {
       const SlotStage next = row.next_stage(*slot);
       if (next == slot->stage) ++step.waiting;
+      step.steps_back |= next != slot->stage && next != SlotStage::drop_unread;
       slot->stage = next;
     } else if (row.may_begin()) {
       if (!wanted)

@@ -38,6 +38,7 @@ bool exceeds_count(const ClusterMap& map, const PartitionRow& row, const Slot& s
 struct LoweringStep {
   std::vector<std::vector<Slot>> rows;  ///< The slots of each row after the steps that are due.
   size_t waiting = 0;                   ///< The rows that wait for a member.
+  bool steps_back = false;
 };
 /// Also undoes the steps of a lowering that was cancelled.
 LoweringStep next_lowering_step(const ClusterMap& map, const Placement& placement,

@@ -106,7 +106,9 @@ class Steps final : private NextRing {
     }
     follow_with_voters();
     let_members_go();
-    return finish(waiting_);
+    RingStep step = finish(waiting_);
+    step.is_urgent = is_urgent_;
+    return step;
   }
 
  private:
@@ -127,6 +129,7 @@ class Steps final : private NextRing {
     const Placement& before = *map_.placement(placement->id);
     LoweringStep step = next_lowering_step(map_, before, words_);
     waiting_ += step.waiting;
+    is_urgent_ |= step.steps_back;
     const bool drops = step.rows.front().size() < before.n;
     for (PartitionId id = 0; id < before.table.size(); ++id) {
       if (step.rows[id] == before.table[id].slots) continue;
@@ -239,6 +242,7 @@ class Steps final : private NextRing {
 
   const MoveWords& words_;
   size_t waiting_ = 0;
+  bool is_urgent_ = false;
 };
 
 /// TowardsPlan makes the changes that lead to the table of the present members.

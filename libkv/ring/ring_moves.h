@@ -44,7 +44,8 @@ using MoveWords = std::map<MemberNumber, MoveWord>;
 
 struct RingStep {
   std::optional<ClusterMap> next;  ///< None: no step is due.
-  size_t waiting = 0;  ///< Slots and leaving members that somebody's word is missing for.
+  size_t waiting = 0;      ///< Slots and leaving members that somebody's word is missing for.
+  bool is_urgent = false;  ///< A row steps back from a drop. Its quorums may be unmet until then.
 };
 
 /// Takes the steps that are due of moves that have begun; lets members go that have nothing left,

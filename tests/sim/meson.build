@@ -128,6 +128,8 @@ runs += [['repeated-intents', 1, 40, 400, 1, ['--world', 'intents', '--only', 'd
 runs += [['refills-without-repair', 11, 6, 40, 10, ['--world', 'mishaps', '--only', 'wipe,daemon_kill']]]
 # The operator adds a spare member after the faults have ended, and the judges must see its messages.
 runs += [['late-spare', 39, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
+# N falls while a wiped replica has not returned to rounds.
+runs += [['lowering-after-refill', 973170978, 1, 1, 30, ['--world', 'relocated_backups']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

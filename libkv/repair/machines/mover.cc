@@ -75,6 +75,7 @@ void Mover::decide(Instant now, RepairActions* actions) {
   if (pause_ == Duration::zero()) lengthen_pause(now);
   if (RingStep back = turn_back(); back.next) return propose(std::move(*back.next), now, actions);
   RingStep step = due_steps();
+  if (step.is_urgent) return propose(std::move(*step.next), now, actions);
   const bool is_patient = step.waiting > 0 && now < partly_at_;
   if (is_patient) {
     // Moves may wait for these copies, and no other refill is left to share their change.

@@ -13,7 +13,7 @@
 // Each change of rows makes requests plan anew, so few of them take many steps: where some
 // partitions are done and others are not, it waits, and longer each time. It does not wait for the
 // rows of a member whose kv-repair is down: only that daemon fills its copies and delivers its
-// hints.
+// hints. A step back from a drop is taken at once.
 //
 // Pure.
 #pragma once

@@ -107,6 +107,19 @@ TEST_F(MoverTest, MovesThatWaitDoNotDelayACopyThatIsLevelAgain) {
   EXPECT_EQ(proposed_->row({1, 3})->changed, proposed_->epoch);
 }
 
+// The quorums of such a row need the replica that has lost its data.
+TEST_F(MoverTest, ADropIsUndoneAtOnceWhenAnotherReplicaLosesData) {
+  show(with_changed_keyspace(map_, map_.keyspaces[0].name, {.n = 2}).value());
+  ASSERT_TRUE(proposed_);
+  const std::vector<Slot> slots = proposed_->row({1, 3})->slots;
+  ASSERT_FALSE(std::ranges::all_of(slots, &Slot::is_stable));
+  const MemberNumber staying = std::ranges::find_if(slots, &Slot::is_stable)->owner;
+  silent_[staying] = filling_[staying] = {{1, 3}};
+  show(*std::exchange(proposed_, std::nullopt));
+  ASSERT_TRUE(proposed_);
+  EXPECT_TRUE(std::ranges::all_of(proposed_->row({1, 3})->slots, &Slot::is_stable));
+}
+
 // Each change of rows makes requests plan anew.
 TEST_F(MoverTest, WaitsForThoseThatStillFillButNotForever) {
   show(*with_member(map_, member(4)));
