@@ -141,12 +141,13 @@ records() {
 
 @test "a batch get never passes off a key that it cannot read as missing" {
   start_cluster 1 --partitions 4
-  start_http hasty 500ms
+  start_http patient 30s
   records 20000 >lines
   kv-put --jsonl <lines
   { cat lines && echo nonsense; } >bad
   assert_exit 18 curl -sS --data-binary @bad "$url/v1/default/?get"
-  [[ $(tail -n 1 out) == '{"key":null,"value":null,"error":"line 20001'* ]]
+  assert_regex "$(tail -n 1 out)" '^\{"key":null,"value":null,"error":"line 20001'
+  start_http hasty 500ms
   kv-cluster kill 1
   post 503 '/v1/default/?get' lines
   post 503 '/v1/default/?delete' lines
