@@ -119,7 +119,6 @@ TEST_F(PurgesTest, OnlyWhatIsLongDeadIsListed) {
 
 TEST_F(PurgesTest, ALongListIsCutShortAndSaysSo) {
   open();
-  std::string last;
   size_t in_first = 0;
   for (int i = 0; i < 20; ++i) {
     const std::string key = "k" + std::to_string(i);
