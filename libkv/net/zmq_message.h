@@ -15,7 +15,7 @@ Frame frame_of(zmq::message_t message);
 
 /// Returns a message that refers to the bytes of `frame`, and raises both counts by its size. Once
 /// libzmq is done with it, the counts fall and the frame is released, on libzmq's thread.
-/// `copy` is told of the release, unless it is null.
+/// The release also calls on_release() of `copy`, unless that is null.
 zmq::message_t shared_message(Frame frame, const ByteCount& peer_unsent,
                               const ByteCount& all_unsent, std::shared_ptr<EncryptedCopy> copy);
 
