@@ -380,8 +380,8 @@ key, even with key groups. The sum adds, modulo 2^64, a _hash_ of four u64 for e
 low half of its record's digest (_digest\_of_ in libkv/model/record.h).
 
 Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse format 3 and records of format 2, and those
-before 0.5.0 refuse format 4. A map has format 5 while a client has the role _monitor_, a placement's N or target N is above 7, its
-target N is below its N, or a slot has the stage 3, 4 or 5 (with successor 0). Versions before 0.7.0 refuse that, also in a backup.
+before 0.5.0 refuse format 4. Those before 0.7.0 refuse format 5, also in a backup. It adds the role _monitor_, an N above 7, a
+target N below N, and the stages 3, 4 and 5 of a slot (with successor 0). Since 0.8.0, no map is written in an earlier format.
 *kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
 
 Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16

@@ -54,7 +54,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: kv
-          image: kv:0.7.0
+          image: kv:0.8.0
           env:
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # A pod finds its full name in its own /etc/hosts, before DNS has it.
@@ -100,7 +100,7 @@ spec:
       securityContext: {runAsNonRoot: true, fsGroup: 7001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: register
-          image: kv:0.7.0
+          image: kv:0.8.0
           command:
             - sh
             - -ec
@@ -145,7 +145,7 @@ spec:
       securityContext: {runAsNonRoot: true, fsGroup: 7001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: kv-redis
-          image: kv:0.7.0
+          image: kv:0.8.0
           command: [kv-redis, --config, /keys/redis/kv.toml]
           readinessProbe: {tcpSocket: {port: 6379}}
           # The service takes a moment to stop sending new connections here.

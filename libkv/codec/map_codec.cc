@@ -9,8 +9,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMapFormat = 1, kMapFormatWithGroups = 2, kMapFormatWithIntents = 3,
-                   kMapFormatWithLargeIntents = 4, kMapFormatOfRelease7 = 5;
+constexpr uint64_t kMapFormatOfRelease7 = 5;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -362,14 +361,7 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) + (has_paused ? 1 : 0) +
                (has_revoked ? 1 : 0) + (has_release ? 1 : 0));
-  const bool has_large_intents = std::ranges::any_of(map.keyspaces, [](const Keyspace& each) {
-    return (transaction_flags(each) & kLargeIntentsFlag) != 0;
-  });
-  writer.unsigned_integer(map.release_needed() >= 7 ? kMapFormatOfRelease7
-                          : has_large_intents       ? kMapFormatWithLargeIntents
-                          : map.may_have_intents()  ? kMapFormatWithIntents
-                          : map.has_key_groups()    ? kMapFormatWithGroups
-                                                    : kMapFormat);
+  writer.unsigned_integer(kMapFormatOfRelease7);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);

@@ -2,11 +2,8 @@
 // rules by check() (ring/cluster_map.h). Pure.
 //
 // On disk and on the wire: never change; fields are only added at the end, and a decoder passes
-// over those it does not know. A greater format number is refused. A map has the format 2 only
-// while a keyspace has key groups: an older version would seek its keys in the wrong partitions. It
-// has the format 3 only while a keyspace may have intents, which an older version cannot read,
-// and the format 4 while those may list more keys than version 0.4.0 decodes. It has the format
-// 5 while ClusterMap::release_needed() is 7.
+// over those it does not know. A greater format number is refused. Formats 1 to 5 have
+// the same layout. Each was introduced so that older releases refuse what they would misread.
 //
 //   map        [1 to 5, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason]

@@ -10,7 +10,7 @@ namespace kv {
 /// The minor version: 7 for 0.7.x. 0 if it is not known.
 using Release = uint8_t;
 
-inline constexpr Release kOwnRelease = 7;
+inline constexpr Release kOwnRelease = 8;
 inline constexpr Release kOldestServedRelease = kOwnRelease - 1;
 
 /// For a member, `needed` is ClusterMap::release_needed().
@@ -44,7 +44,7 @@ inline std::string release_text(Release release) {
   return "0." + std::to_string(release);
 }
 
-/// Returns `a release before 0.6.0`.
+/// Returns `a release before 0.7.0`.
 inline std::string too_old_text(Release needed = kOldestServedRelease) {
   return "a release before " + release_text(needed) + ".0";
 }

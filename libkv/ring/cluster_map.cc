@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "libkv/base/assert.h"
-#include "libkv/ring/map_limits.h"
 
 namespace kv {
 
@@ -83,17 +82,7 @@ bool ClusterMap::has_revoked(const std::string& key) const {
 }
 
 Release ClusterMap::release_needed() const {
-  const auto drops_a_slot = [](const PartitionRow& row) {
-    return std::ranges::any_of(row.slots, &Slot::is_dropping);
-  };
-  const auto is_new = [&drops_a_slot](const Placement& placement) {
-    return placement.is_falling() || placement.final_n() > limits::copies_max_of_release_6 ||
-           (placement.target_n != 0 && std::ranges::any_of(placement.table, drops_a_slot));
-  };
-  const bool has_monitors =
-      std::ranges::count(clients, ClientRole::monitor, &ClientAccess::role) > 0;
-  return has_monitors || std::ranges::any_of(placements, is_new) ? Release{7}
-                                                                 : kOldestServedRelease;
+  return kOldestServedRelease;
 }
 
 const ClientAccess* ClusterMap::client(const std::string& key) const {

@@ -192,9 +192,6 @@ struct ClusterMap {
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }
-  bool has_key_groups() const {
-    return std::ranges::any_of(keyspaces, [](const Keyspace& each) { return each.groups.any(); });
-  }
   const Placement* placement(PlacementId id) const;  ///< Null if there is none.
   std::vector<MemberInfo> active_members() const;
   /// Null if the placement or the partition is unknown.

@@ -112,8 +112,7 @@ uint64_t majority_of_copies(uint64_t n) {
   return n / 2 + 1;
 }
 
-Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement,
-                    const ClusterMap& map) {
+Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement) {
   if (change.n.value_or(n) != n)
     return refusal("the placement adds up to " + std::to_string(n) +
                    ", not to N=" + std::to_string(*change.n) + ": leave out --n");
@@ -123,14 +122,6 @@ Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& p
       !final_placement(placement).counts.empty())
     return refusal(
         "the keyspace's replicas are counted by data centre: change them with --placement");
-  // 0.6.0 would move a replica out of its data centre without the comparison of row_sync.h.
-  const auto must_shed = [&](const PartitionRow& row) {
-    return std::ranges::any_of(
-        row.slots, [&](const Slot& slot) { return exceeds_count(map, row, slot, change.counts); });
-  };
-  const bool may_shed = change.counts.empty() ? change.sets_counts() && !placement.counts.empty()
-                                              : std::ranges::any_of(placement.table, must_shed);
-  if (map.release < 7 && may_shed) return refusal_without_release(7);
   return {};
 }
 
@@ -240,7 +231,7 @@ KeyspaceId new_keyspace_id(const ClusterMap& map) {
 }
 
 /// A placement outlives its keyspaces, and must not keep members from going. Where too few stay for
-/// an unused one, or the previous release could not read it, it keeps a single slot of each row.
+/// an unused one, it keeps a single slot of each row.
 void narrow_unused_placements(ClusterMap* map) {
   for (Placement& placement : map->placements) {
     if (is_used(*map, placement)) continue;
@@ -252,8 +243,7 @@ void narrow_unused_placements(ClusterMap* map) {
       dropping->stage = SlotStage::stable;
       row.changed = map->epoch;
     }
-    if (placement.n <= limits::copies_max_of_release_6 &&
-        compute_table(placement, map->partition_bits, map->active_members(), placement.table,
+    if (compute_table(placement, map->partition_bits, map->active_members(), placement.table,
                       limits::fallbacks_default))
       continue;
     placement.n = 1;
@@ -342,7 +332,7 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   const Placement& placement = *map.placement(keyspace->placement);
   const uint64_t before = placement.final_n();
   const uint64_t n = change.copies(before);
-  KV_TRY(check_copies(change, n, placement, map));
+  KV_TRY(check_copies(change, n, placement));
   if (n == before && placement.target_n == 0) {
     if (change.sets_counts()) KV_TRY(change_counts(placement.id, change.counts, &next));
     KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));

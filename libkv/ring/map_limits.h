@@ -7,7 +7,6 @@ namespace kv::limits {
 
 inline constexpr size_t members_max = 4096;
 inline constexpr size_t voters_max = 7;
-inline constexpr size_t copies_max_of_release_6 = 7;
 inline constexpr size_t fallbacks_default = 4;
 inline constexpr size_t keyspaces_max = 1024;
 inline constexpr size_t dropped_keyspaces_max = 4096;  ///< The map forgets older ones.

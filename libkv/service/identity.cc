@@ -6,7 +6,7 @@ namespace kv {
 
 namespace {
 
-static_assert(kOwnRelease == 7 && std::string_view(KV_VERSION).starts_with("0.7."));
+static_assert(kOwnRelease == 8 && std::string_view(KV_VERSION).starts_with("0.8."));
 
 /// Requests are not sent to an endpoint for so long after it has led to another member.
 constexpr Duration kAvoidFor = 1500ms;

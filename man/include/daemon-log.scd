@@ -3,5 +3,5 @@ quotes, *=* or control bytes is in double quotes, with \\" \\\\ and \\xNN as esc
 serving. While blocked, it holds up to 1 MiB of lines, and later reports lost ones as _log\_lines\_dropped_.
 
 ```
-2026-11-21T02:44:07.203118Z info listening daemon=@NAME@ member=1 endpoint=ipc:///run/kv/member-1/@NAME@ version=0.7.0
+2026-11-21T02:44:07.203118Z info listening daemon=@NAME@ member=1 endpoint=ipc:///run/kv/member-1/@NAME@ version=0.8.0
 ```

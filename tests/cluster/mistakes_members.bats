@@ -302,5 +302,5 @@ EOF
   grep 'no answer from member 4' err
   kv-access add app --if-absent --public-key "$(printf %064d 1)"
   assert_equal "$(kv-access list --json | jq length)" 0
-  kv-status --json | jq -e '[.release, .members[0].release] == ["0.7", "0.7"]'
+  kv-status --json | jq -e '[.release, .members[0].release] == ["0.8", "0.8"]'
 }

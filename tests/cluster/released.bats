@@ -176,6 +176,8 @@ check_served_member() { # VERSION
 @test "the data of 0.4.0 opens whole" { check_release 0.4.0; }
 @test "the data of 0.5.0 opens whole" { check_release 0.5.0; }
 @test "the data of 0.6.0 opens whole" { check_release 0.6.0; }
+@test "the data of 0.7.0 opens whole" { check_release 0.7.0; }
 
 @test "kv-serve opens its directory of 0.5.0" { check_served_member 0.5.0; }
 @test "kv-serve opens its directory of 0.6.0" { check_served_member 0.6.0; }
+@test "kv-serve opens its directory of 0.7.0" { check_served_member 0.7.0; }

@@ -15,7 +15,6 @@
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 #include "libkv/frontend/answers.h"
-#include "libkv/ring/map_limits.h"
 
 namespace kv {
 
@@ -66,9 +65,6 @@ Result<Report> keyspace_after_change(Client& client, Clock& clock, const Endpoin
 
 Result<Report> create_keyspace(Client& client, Clock& clock, const WantedKeyspace& keyspace,
                                Duration timeout, const Messages& messages) {
-  if (KeyspaceChange{.n = keyspace.n, .counts = keyspace.counts}.copies(0) >
-      limits::copies_max_of_release_6)
-    KV_TRY(check_releases(client, clock, timeout));
   const Instant deadline = clock.now() + timeout;
   for (;; client.sleep(kChangeRetryInterval)) {
     // The change goes to a coordinator that has just answered, as silence would leave it in doubt.

@@ -25,12 +25,6 @@ Result<Report> ask_for_settings(Session& session, uint64_t member) {
   Result<Report> answer =
       ask_each(session.client(), {{endpoint, "settings", Report()}}, timeout)[0];
   if (answer) return answer;
-  // A coordinator of 0.6.0 knows no such verb, and takes it for one of an admin.
-  if (text_at(mapped_row(cluster, member), {"release"}) != release_text(kOwnRelease) &&
-      answer.error().kind != ErrorKind::unavailable)
-    return fail(ErrorKind::invalid, name +
-                                        " runs an older release, which does not report its "
-                                        "settings: run kv-config --config FILE on its host");
   return fail(answer.error().kind, name + " does not answer: " + answer.error().what);
 }
 

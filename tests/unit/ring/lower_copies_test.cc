@@ -309,29 +309,12 @@ TEST(LowerCopiesTest, AddingACentreLeavesThePresentReplicasAndTheirLocalQuorums)
   } while (advance_moves(&map));
 }
 
-TEST(LowerCopiesTest, ThePreviousReleaseMustBeGoneForALoweringOrMoreThanSevenReplicas) {
-  ClusterMap map = map_with(9, {});
-  map.release = kOldestServedRelease;
-  for (const uint64_t n : {2, 8})
-    EXPECT_EQ(with_changed_keyspace(map, "default", {.n = n}).error().code, ErrorCode::old_release);
-  EXPECT_TRUE(with_changed_keyspace(map, "default", {.n = 7}));
-  ClusterMap centres = map_of_three_centres({.counts = {{"a", 3}}});
-  centres.release = kOldestServedRelease;
-  EXPECT_FALSE(with_changed_keyspace(centres, "default", {.counts = {{"a", 2}, {"b", 1}}}));
-  EXPECT_TRUE(with_changed_keyspace(centres, "default", {.counts = {{"a", 3}, {"b", 1}}}));
-  map.release = kOwnRelease;
-  map = altered(map, {.n = 2});
-  ASSERT_TRUE(advance_moves(&map));
-  EXPECT_EQ(altered(map, {.n = 3}).release_needed(), kOwnRelease);
-  EXPECT_EQ(finished(map).release_needed(), kOldestServedRelease);
-}
-
 TEST(LowerCopiesTest, DroppingTheLastKeyspaceEndsItsLowering) {
   ClusterMap map = altered(map_with(9, {.n = 9}), {.n = 2});
   ASSERT_TRUE(advance_moves(&map));
   map = without_keyspace(map, "default").value();
   EXPECT_TRUE(check(map));
-  EXPECT_EQ(map.release_needed(), kOldestServedRelease);
+  EXPECT_EQ(map.placements[0].target_n, 0);
 }
 
 }  // namespace

@@ -48,10 +48,10 @@ TEST(ProposalCheckTest, ACommandOfThePreviousReleaseKeepsTheReleaseAndAnOlderOne
   const ClusterMap meant = *with_weight(held, 2, 7);
   ClusterMap proposed = meant;
   proposed.release = kOldestServedRelease;
-  EXPECT_EQ(vetted_proposal(held, proposed, release_of(2046)).value(), meant);
-  for (const Capabilities bits : {0U, 30U, 126U, 1022U})
+  EXPECT_EQ(vetted_proposal(held, proposed, kOldestServedRelease).value(), meant);
+  for (const Capabilities bits : {0U, 30U, 126U, 1022U, 2046U})
     EXPECT_EQ(vetted_proposal(held, proposed, release_of(bits)).error().what,
-              "the command is from a release before 0.6.0: upgrade it");
+              "the command is from a release before 0.7.0: upgrade it");
 }
 
 TEST(ProposalCheckTest, ANewCpKeyspaceGetsTransactionsAndNoneLosesThem) {

@@ -46,7 +46,7 @@ TEST(Obstacles, AMemberWhoseReleaseIsTooOldIsNamed) {
   EXPECT_TRUE(blockers(survey).empty()) << "the previous release serves beside this one";
   edit(survey.members[2].cluster)->set("capabilities", 1022);
   ASSERT_EQ(blockers(survey).size(), 1U);
-  EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a release before 0.6.0"));
+  EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a release before 0.7.0"));
 }
 
 TEST(Obstacles, AFailedSyncNeedsARestart) {
