@@ -257,6 +257,7 @@ whose outcome is unknown, counts as _failed_.
 
 A keyspace's keys and size count one replica, before compression. The sign ≈ marks an estimate, as in a large keyspace or while a
 member is down. "Limits" shows whether the keyspace is read-only or protected, its ttl, and the use of its size limit.
+While N, R or W changes, an arrow leads from its present value to its final one, as in _3 → 4_.
 
 "List keys" shows the keys with a prefix. "Look up a key" shows the first 4 KiB of a value and, if the gateway's client has the
 role _admin_, its replicas as *kv-explain*(1) does. A value is shown in hexadecimal if it is not UTF-8, is blank, or has control

@@ -106,3 +106,8 @@ start_with_token() {
   use_http 1
   in_browser hides_keys_from_a_monitor
 }
+
+@test "an arrow marks each of N, R and W that is changing" {
+  use_http 1
+  in_browser shows_changing_quorums
+}

@@ -402,6 +402,23 @@ def hides_keys_from_a_monitor():
     assert text_of("stale") == ""
 
 
+def shows_changing_quorums():
+    for fields, cell, n in [
+            ("n: 4, r: 3, w: 3, now: {n: 3, r: 2, w: 2}", "N 3 → 4 R 2 → 3 W 2 → 3", "3 → 4"),
+            ("n: 2, r: 2, w: 2, now: {n: 3, r: 2, w: 2}", "N 3 → 2 R 2 W 2", "3 → 2"),
+            ("n: 3, r: 1, w: 3, now: {n: 3, r: 2, w: 3}", "N 3 R 2 → 1 W 3", "3"),
+            ("n: 3, r: 2, w: 2, now: {n: 3, r: 2, w: 2, r_quorum: 'each-quorum'}",
+             "N 3 R each-quorum → 2 W 2", "3"),
+            ("n: 4, r: 3, w: 3, r_quorum: 'local-quorum', w_quorum: 'each-quorum', "
+             "now: {n: 3, r: 2, w: 2, r_quorum: 'local-quorum'}",
+             "N 3 → 4 R local-quorum W each-quorum", "3 → 4"),
+            ("n: 3, r: 2, w: 2, now: {n: 3, r: 2, w: 2}", "3/2/2", "3")]:
+        edit_status("status.keyspaces = [{...status.keyspaces[0], %s}]" % fields)
+        await_true(lambda: find("#keyspaces td") and find("#keyspaces td")[2].text.split() == cell.split(),
+                   f"the table does not show {cell!r}")
+        assert f"N = {n}" in text_of("ring").split("\n"), text_of("ring")
+
+
 def picture(file, width, theme, seconds):
     bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
     accounts = ["--keyspace", "accounts", "--records", "500"]

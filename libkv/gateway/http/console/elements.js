@@ -96,6 +96,9 @@ export const sizeText = (bytes) => {
 /** @type {(ratio: number) => string} */
 export const percentText = (ratio) => `${countText(100 * ratio)} %`;
 
+/** @type {(present: number | string, final: number | string) => string} */
+export const changeText = (present, final) => (present === final ? `${final}` : `${present} → ${final}`);
+
 /** @type {(count: number, noun: string) => string} */
 export const plural = (count, noun) => `${countText(count)} ${noun}${count === 1 ? '' : 's'}`;
 

@@ -1,5 +1,5 @@
 // The ring: partitions go round clockwise, and each replica is a band, the first one outermost.
-import { byId, html, plural, svg, update } from './elements.js';
+import { byId, changeText, html, plural, svg, update } from './elements.js';
 
 /** @typedef {import('./types.js').Status} Status */
 /** @typedef {import('./types.js').Member} Member */
@@ -74,7 +74,10 @@ function placementView(placement, status) {
   const down = new Set(status.members.filter(isDown).map((member) => member.member));
   const lost = replicas.filter(([owner]) => down.has(owner)).length;
   const moving = replicas.filter(([, successor]) => successor).length;
-  const names = status.keyspaces.filter((each) => each.placement === placement.placement).map((each) => each.name);
+  const keyspaces = status.keyspaces.filter((each) => each.placement === placement.placement);
+  const names = keyspaces.map((each) => each.name);
+  const [first] = keyspaces;
+  const n = first?.now ? changeText(first.now.n, first.n) : Math.max(...placement.rows.map((row) => row.length));
   const notes = [
     status.placements.length > 1 ? `Keyspaces: ${names.join(', ')}.` : '',
     lost ? `Hatched: ${plural(lost, 'replica')} on members that are down.` : '',
@@ -92,7 +95,7 @@ function placementView(placement, status) {
     }, svg('title', {}, `member ${member.member}`))),
     svg('path', { class: 'moves', d: paths.get(0) || '' }),
     svg('text', { y: -3 }, plural(placement.rows.length, 'partition')),
-    svg('text', { y: 15 }, `N = ${Math.max(...placement.rows.map((row) => row.length))}`));
+    svg('text', { y: 15 }, `N = ${n}`));
   return [picture, html('p', { class: 'hint' }, notes)];
 }
 

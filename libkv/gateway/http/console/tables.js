@@ -1,6 +1,8 @@
 // The tables of members, keyspaces and traffic.
 import { keyText, keyView, parseKey, utf8 } from './bytes.js';
-import { ageText, byId, countText, html, percentText, rateText, sizeText, stateLabel, timeText, update } from './elements.js';
+import {
+  ageText, byId, changeText, countText, html, percentText, rateText, sizeText, stateLabel, timeText, update,
+} from './elements.js';
 import { isDown, swatch } from './ring.js';
 
 /** @typedef {import('./types.js').Status} Status */
@@ -92,6 +94,21 @@ const kindOf = ({ kind, strict, lww, group_by: separator }) =>
   [kind, strict && 'strict', lww && 'lww', separator && `groups by ${keyText(utf8(separator))}`].filter(Boolean).join(', ');
 
 /**
+ * Shows three plain numbers as `3/2/2`. With a change or a named quorum, N, R and W each get a line.
+ * @type {(keyspace: Keyspace) => Node | string}
+ */
+function quorumsOf(keyspace) {
+  const now = keyspace.now ?? keyspace;
+  const texts = [
+    changeText(now.n, keyspace.n),
+    changeText(now.r_quorum ?? now.r, keyspace.r_quorum ?? keyspace.r),
+    keyspace.w_quorum ?? changeText(now.w, keyspace.w),
+  ];
+  if (texts.every((text) => /^\d+$/.test(text))) return texts.join('/');
+  return html('div', {}, ...texts.map((text, i) => html('div', {}, `${'NRW'[i]} ${text}`)));
+}
+
+/**
  * Lists the settings that make a keyspace refuse requests or lose values.
  * @type {(keyspace: Keyspace) => Node}
  */
@@ -114,7 +131,7 @@ export function showKeyspaces(status) {
   const columns = [
     { title: 'Name', cell: (row) => row.name },
     { title: 'Kind', cell: kindOf },
-    { title: 'N/R/W', cell: (row) => `${row.n}/${row.r}/${row.w}` },
+    { title: 'N/R/W', help: 'An arrow leads from the present value to the final one', cell: quorumsOf },
     numbers('Keys', 'Keys that have a value', (row) => row.keys, marked(countText)),
     numbers('Size', 'Keys and values', (row) => row.bytes, marked(sizeText)),
     { title: 'Limits', help: 'A size limit shows the use at the member that is nearest to its share', cell: limitsOf },

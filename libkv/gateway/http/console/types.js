@@ -34,9 +34,12 @@
  * @property {string} name
  * @property {string} kind
  * @property {number} placement
- * @property {number} n
+ * @property {number} n While N, R or W changes, these are the final values.
  * @property {number} r
  * @property {number} w
+ * @property {string} [r_quorum] Such as `local-quorum`. It applies in place of `r`.
+ * @property {string} [w_quorum]
+ * @property {{n: number, r: number, w: number, r_quorum?: string}} [now] The present values, during a change.
  * @property {boolean} strict
  * @property {boolean} lww
  * @property {string} [group_by]
