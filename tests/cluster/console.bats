@@ -111,3 +111,8 @@ start_with_token() {
   use_http 1
   in_browser shows_changing_quorums
 }
+
+@test "a keyspace's ttl is shown exactly" {
+  use_http 1
+  in_browser shows_the_exact_ttl
+}

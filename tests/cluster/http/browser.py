@@ -419,6 +419,13 @@ def shows_changing_quorums():
         assert f"N = {n}" in text_of("ring").split("\n"), text_of("ring")
 
 
+def shows_the_exact_ttl():
+    for ttl, shown in [("150m", "150 min"), ("150s", "150 s"), ("1500ms", "1,500 ms"), ("36h", "36 h"),
+                       ("30d", "30 d"), ("31536000001ms", "31,536,000,001 ms")]:
+        run("kv-keyspace", "alter", os.environ["KV_KEYSPACE"], "--ttl", ttl)
+        await_text("keyspaces", "ttl " + shown)
+
+
 def picture(file, width, theme, seconds):
     bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
     accounts = ["--keyspace", "accounts", "--records", "500"]

@@ -86,6 +86,17 @@ export const ageText = (seconds) => {
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 };
 
+/**
+ * Writes a duration exactly, in the largest unit that divides it, as kv-keyspace does.
+ * @type {(seconds: number) => string}
+ */
+export function durationText(seconds) {
+  const microseconds = Math.round(seconds * 1e6);
+  const units = Object.entries({ d: 86400e6, h: 3600e6, min: 60e6, s: 1e6, ms: 1e3 });
+  const [unit, size] = units.find(([, each]) => microseconds % each === 0) ?? ['µs', 1];
+  return `${countText(microseconds / size)} ${unit}`;
+}
+
 /** @type {(bytes: number) => string} */
 export const sizeText = (bytes) => {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];

@@ -1,7 +1,7 @@
 // The tables of members, keyspaces and traffic.
 import { keyText, keyView, parseKey, utf8 } from './bytes.js';
 import {
-  ageText, byId, changeText, countText, html, percentText, rateText, sizeText, stateLabel, timeText, update,
+  ageText, byId, changeText, countText, durationText, html, percentText, rateText, sizeText, stateLabel, timeText, update,
 } from './elements.js';
 import { isDown, swatch } from './ring.js';
 
@@ -118,7 +118,7 @@ function limitsOf(keyspace) {
   const limits = [];
   if (keyspace.read_only) limits.push('read-only');
   if (limit) limits.push(used >= 1 ? stateLabel('degraded', `full at ${sizeText(limit)}`) : `${percentText(used)} of ${sizeText(limit)}`);
-  if (ttl) limits.push(`ttl ${ageText(ttl)}`);
+  if (ttl) limits.push(`ttl ${durationText(ttl)}`);
   if (keyspace.protected) limits.push('protected');
   return html('div', {}, ...limits.map((each) => html('div', {}, each)));
 }
