@@ -243,8 +243,8 @@ These routes and the console need only the role _monitor_. They share one survey
 
 # THE CONSOLE
 
-The page at _/_ shows the verdict and findings of *kv-status*(1), the ring, request rates, latencies, members, keyspaces, and the
-clients, hot keys and slow requests of *kv-top*(1). It refreshes about once a second, and warns if that fails or its data is over
+The page at _/_ shows the verdict, findings and cures of *kv-status*(1), the ring, request rates, latencies, members, keyspaces, and
+the clients, hot keys and slow requests of *kv-top*(1). It refreshes about once a second, and warns if that fails or its data is over
 seven seconds old. It loads nothing from other hosts, and cannot change the cluster. It asks for the gateway's token, if any, and
 keeps it until the tab is closed. The routes below _/console/_ are internal.
 

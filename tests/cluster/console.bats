@@ -116,3 +116,8 @@ start_with_token() {
   use_http 1
   in_browser shows_the_exact_ttl
 }
+
+@test "every finding is shown with its cure, also an outage" {
+  start_http_cluster 1
+  in_browser shows_every_cure
+}

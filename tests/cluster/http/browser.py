@@ -426,6 +426,15 @@ def shows_the_exact_ttl():
         await_text("keyspaces", "ttl " + shown)
 
 
+def shows_every_cure():
+    run("kv-cluster", "kill", "1", "kv-node")
+    await_true(lambda: re.search(r'✕ failing outage: reads .*fail in .*\nCure: recipe "Requests fail"',
+                                 text_of("verdict")), "the outage is not shown with its cure")
+    edit_status("""status.findings.push({code: 'replicas-missing', severity: 'degraded', trouble: false,
+        members: [], dc: '', evidence: 'a replica is missing', cure: 'add a member'})""")
+    await_text("verdict", "▲ degraded replicas-missing: a replica is missing\nCure: add a member")
+
+
 def picture(file, width, theme, seconds):
     bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
     accounts = ["--keyspace", "accounts", "--records", "500"]

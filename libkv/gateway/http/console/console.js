@@ -42,11 +42,7 @@ const findingView = ({ code, severity, evidence, cure }) => html('li', {},
   ...(cure ? [html('div', {}, 'Cure: ', html('code', {}, cure))] : []));
 
 /** @type {(status: Status) => Node[]} */
-function findingsView(status) {
-  // The verdict itself says where requests fail.
-  const findings = status.findings.filter(({ severity }) => severity !== 'failing');
-  return [...findings.map(findingView), ...status.disagreements.map((text) => html('li', {}, text))];
-}
+const findingsView = (status) => [...status.findings.map(findingView), ...status.disagreements.map((text) => html('li', {}, text))];
 
 /** @type {(health: Status['health'], text: string, findings: Node[], next: Node | string) => void} */
 function showVerdict(health, text, findings, next) {
