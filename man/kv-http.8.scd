@@ -263,6 +263,10 @@ While N, R or W changes, an arrow leads from its present value to its final one,
 role _admin_, its replicas as *kv-explain*(1) does. A value is shown in hexadecimal if it is not UTF-8, is blank, or has control
 characters other than tabs and line ends. The console shows no keys or values if the gateway serves none, as with the role _monitor_.
 
+In a value that is shown as text, a small box marks a newline (↵), a carriage return (CR), a tab (→), and a space at the end of a
+line (·). Other invisible characters appear as their code points, such as U+200B. A character that is not in Unicode's normal form C
+is followed by its code points. The boxes are not part of the text that you copy.
+
 In a key, the console writes a backslash as _\\\\_, and a byte as _\\xNN_ if it is invisible or not text, or is a leading, trailing
 or repeated space. The field for a key or prefix reads the same notation.
 

@@ -121,3 +121,8 @@ start_with_token() {
   start_http_cluster 1
   in_browser shows_every_cure
 }
+
+@test "values that differ in invisible characters look different" {
+  use_http 1
+  in_browser tells_values_apart
+}

@@ -257,6 +257,8 @@ def tells_keys_apart():
     for key, row in keys.items():
         assert look_up(row)[0] == key.hex(), row
         assert f"Value of {row} in" in text_of("found")
+        assert f"Replicas\nkey {row}\n" in text_of("found")
+    assert look_up(r"a\xe2\x80\xaec") == [r"a\xe2\x80\xaec: no such key"]
 
     def is_hot():
         run("kv-get", "a b ")
@@ -433,6 +435,27 @@ def shows_every_cure():
     edit_status("""status.findings.push({code: 'replicas-missing', severity: 'degraded', trouble: false,
         members: [], dc: '', evidence: 'a replica is missing', cure: 'add a member'})""")
     await_text("verdict", "▲ degraded replicas-missing: a replica is missing\nCure: add a member")
+
+
+def tells_values_apart():
+    prose = "Größe  日本語\nمرحبا हिन्दी 한국어 {\"a\": \"\\n\"}"
+    marks = {"a b": [], "a b ": ["·"], "a b  ": ["·", "·"], "a b\n": ["↵"], "a b\n\n": ["↵", "↵"],
+             "a b↵": [], "a b\r\n": ["CR", "↵"], "a\nb": ["↵"], "a \nb": ["·", "↵"], "a\tb": ["→"],
+             "a       b": [], "a\xa0b": ["U+00A0"], "a \u200bb": ["U+200B"], "\ufeffa b": ["U+FEFF"],
+             "\u202eb a": ["U+202E"], "a b\ufe0f": ["U+FE0F"], "a b\U000e0041": ["U+E0041"], "\xe9": [],
+             "e\u0301": ["U+0065 U+0301"], "\u1100\u1161": ["U+1100 U+1161"], prose: ["↵"]}
+    store({b"%d" % i: value.encode() for i, value in enumerate(marks)})
+    choose_keyspace(os.environ["KV_KEYSPACE"])
+    pictures = {}
+    for i, (value, labels) in enumerate(marks.items()):
+        look_up(str(i))
+        view, = find("#found .value")
+        twin = pictures.setdefault(view.screenshot_as_png, value)
+        assert twin == value, f"{value!r} looks like {twin!r}"
+        assert [mark.get_attribute("data-label") for mark in find("#found .mark")] == labels, value
+        copied = browser.execute_script(
+            "getSelection().selectAllChildren(arguments[0]); return getSelection().toString()", view)
+        assert copied.rstrip("\n") == value.rstrip("\n"), (value, copied)
 
 
 def picture(file, width, theme, seconds):

@@ -8,12 +8,23 @@ const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
 const UNCLEAR_SPACES = /^ +| +$| {2,}/g;
 /** The control characters, apart from tabs and line ends. */
 const CONTROL = /(?![\t\n]|\r\n|\r$)\p{Cc}/u;
+/** Splits text into the spaces at the end of a line, single invisible characters, and characters with their accents. */
+const PIECES = new RegExp(`( +(?=[\\r\\n]|$))|(${INVISIBLE.source})|[^](?:(?!${INVISIBLE.source})[\\p{M}\\u1161-\\u11ff])*`, 'gu');
 
 /** @type {(text: string) => Uint8Array} */
 export const utf8 = (text) => new TextEncoder().encode(text);
 
 /** @type {(bytes: Uint8Array, prefix: string) => string} */
 export const hexText = (bytes, prefix) => [...bytes].map((byte) => prefix + byte.toString(16).padStart(2, '0')).join('');
+
+/** @type {(characters: string) => string} */
+const escaped = (characters) => hexText(utf8(characters), '\\x');
+
+/**
+ * Escapes the invisible characters in a message of the gateway, which may quote a key.
+ * @type {(message: string) => string}
+ */
+export const messageText = (message) => message.replace(INVISIBLE, (each) => (each === '\n' ? each : escaped(each)));
 
 /**
  * Returns null if the bytes are not UTF-8. Bytes that were cut off may end within a character.
@@ -32,8 +43,6 @@ function decoded(bytes, isCutOff) {
  * @type {(key: Uint8Array) => string}
  */
 export function keyText(key) {
-  /** @type {(characters: string) => string} */
-  const escaped = (characters) => hexText(utf8(characters), '\\x');
   const text = decoded(key, false);
   // Text that is not normalized looks like its normal form, which is another key.
   const characters = text !== null && text === text.normalize() ? [...text] : [...key];
@@ -56,6 +65,29 @@ export const parseKey = (text) => Uint8Array.from(text.split(/(\\\\|\\x[0-9a-fA-
 /** @type {(key: Uint8Array) => Node} */
 export const keyView = (key) => html('code', { dir: 'ltr' }, keyText(key));
 
+/** @type {(text: string) => string} */
+const codePointsText = (text) =>
+  [...text].map((each) => `U+${Number(each.codePointAt(0)).toString(16).toUpperCase().padStart(4, '0')}`).join(' ');
+
+/**
+ * The style sheet draws the label in place of the hidden characters, so that copied text has the characters and no label.
+ * @type {(label: string, hidden?: string) => Node}
+ */
+const mark = (label, hidden = '') => html('span', { class: 'mark', 'data-label': label }, hidden);
+
+/**
+ * Adds marks for what could not be read from the screen. Every newline has one, because a long line also wraps.
+ * @type {(text: string) => (Node | string)[]}
+ */
+const markedText = (text) => [...text.matchAll(PIECES)].flatMap(([piece, spaces, invisible]) => {
+  if (spaces) return [...spaces].map((space) => mark('·', space));
+  if (piece === '\n') return [mark('↵'), piece];
+  if (piece === '\t') return [mark('→'), piece];
+  if (invisible) return [mark(piece === '\r' ? 'CR' : codePointsText(piece), piece)];
+  // A character that is not normalized looks like its normal form.
+  return piece === piece.normalize() ? [piece] : [piece, mark(codePointsText(piece))];
+});
+
 /**
  * Shows the start of a value, as text if it can be read as such, and else in hexadecimal.
  * @type {(bytes: Uint8Array) => Node[]}
@@ -68,5 +100,7 @@ export function valueView(bytes) {
   const isReadable = !CONTROL.test(text) && text.replace(INVISIBLE, '').trim() !== '';
   const note = plural(bytes.length, 'byte') + (isReadable ? '' : ', in hexadecimal') +
     (isCutOff ? `; the first ${plural(start.length, 'byte')} are shown` : '');
-  return [html('pre', { class: 'value' }, isReadable ? text : hexText(start, ' ').trim()), html('p', { class: 'hint' }, note)];
+  const view = html('pre', { class: 'value' }, ...(isReadable ? markedText(text) : [hexText(start, ' ').trim()]));
+  view.normalize();
+  return [view, html('p', { class: 'hint' }, note)];
 }

@@ -1,5 +1,5 @@
 // The box that lists keys, and shows a key's value and its replicas.
-import { hexText, keyView, parseKey, utf8, valueView } from './bytes.js';
+import { hexText, keyText, keyView, messageText, parseKey, utf8, valueView } from './bytes.js';
 import { byId, errorText, html, update, valueOf } from './elements.js';
 
 /** @typedef {(path: string) => Promise<Response>} Ask */
@@ -20,21 +20,23 @@ const encoded = (key) => hexText(key, '%');
 /** @type {(response: Response) => Promise<Node[]>} */
 async function valuesView(response) {
   if (response.status === 200) return valueView(new Uint8Array(await response.arrayBuffer()));
-  if (response.status !== 300) return [html('p', {}, await errorText(response))];
+  if (response.status !== 300) return [html('p', {}, messageText(await errorText(response)))];
   const values = (await response.text()).trim().split('\n').map((line) => bytesOf(line, 'value'));
   return [html('p', {}, `The key has ${values.length} siblings.`), ...values.flatMap(valueView)];
 }
 
-/** @type {(response: Response) => Promise<Node>} */
-async function replicasView(response) {
+/** @type {(response: Response, key: Uint8Array) => Promise<Node>} */
+async function replicasView(response, key) {
   if (response.status === 403) return html('p', {}, 'Replicas are shown only if the gateway has the role admin.');
-  return response.ok ? html('pre', {}, (await response.text()).trim()) : html('p', {}, await errorText(response));
+  if (!response.ok) return html('p', {}, await errorText(response));
+  // The gateway's notation leaves spaces and invisible characters as they are.
+  return html('pre', {}, (await response.text()).trim().replace(/^key [^\n]*/, () => `key ${keyText(key)}`));
 }
 
 /** @type {(ask: Ask, keyspace: string, key: Uint8Array) => Promise<Node[]>} */
 async function lookUp(ask, keyspace, key) {
   // The replicas come first, because a get repairs those that differ.
-  const replicas = await replicasView(await ask(`console/explain?keyspace=${keyspace}&key=${encoded(key)}`));
+  const replicas = await replicasView(await ask(`console/explain?keyspace=${keyspace}&key=${encoded(key)}`), key);
   const values = await valuesView(await ask(`v1/${keyspace}/?key=${encoded(key)}`));
   return [...values, html('h3', {}, 'Replicas'), replicas];
 }
