@@ -126,3 +126,8 @@ start_with_token() {
   use_http 1
   in_browser tells_values_apart
 }
+
+@test "the table of keyspaces fits a long name" {
+  start_http_cluster 1
+  in_browser fits_a_long_keyspace_name
+}

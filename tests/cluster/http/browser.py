@@ -458,6 +458,21 @@ def tells_values_apart():
         assert copied.rstrip("\n") == value.rstrip("\n"), (value, copied)
 
 
+def fits_a_long_keyspace_name():
+    name = 64 * "w"
+    run("kv-keyspace", "create", name, "--strict", "--lww", "--ttl", "90m", "--bytes-max", "10GiB")
+    edit_status("""for (const each of status.keyspaces)
+        Object.assign(each, {n: 4, now: {n: 3, r: 1, w: 1}, keys: 12345678, bytes: 5e9})""")
+    await_text("keyspaces", "12,345,678")
+    table = browser.find_element(By.ID, "keyspaces")
+    for width in 1240, 900, 600, 390, 320:
+        set_screen(width, 800, "light")
+        await_no_sideways_scrolling(width)
+        await_true(lambda: table.get_property("scrollWidth") <= table.get_property("clientWidth"),
+                   f"the table scrolls sideways on a screen of {width} pixels")
+        assert all(part in table.text for part in [name, "3 → 4", "4.66 GiB", "ttl 90 min"]), table.text
+
+
 def picture(file, width, theme, seconds):
     bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
     accounts = ["--keyspace", "accounts", "--records", "500"]

@@ -13,6 +13,9 @@ import { isDown, swatch } from './ring.js';
  * @typedef {{title: string, help?: string, isNumber?: boolean, cell: (row: Row) => Node | string}} Column
  */
 
+/** A longer name does not fit while the keyspaces share a row of the page with the lookup. */
+const SHORT_NAME_LENGTH_MAX = 12;
+
 /**
  * @template Row
  * @param {Column<Row>[]} columns
@@ -24,7 +27,7 @@ function table(columns, rows) {
   const head = columns.map((column) =>
     html('th', { class: style(column), scope: 'col', title: column.help || '' }, column.title));
   const body = rows.map((row) =>
-    html('tr', {}, ...columns.map((column) => html('td', { class: style(column) }, column.cell(row)))));
+    html('tr', {}, ...columns.map((column) => html('td', { class: style(column), 'data-title': column.title }, column.cell(row)))));
   return html('table', {}, html('thead', {}, html('tr', {}, ...head)), html('tbody', {}, ...body));
 }
 
@@ -136,6 +139,7 @@ export function showKeyspaces(status) {
     numbers('Size', 'Keys and values', (row) => row.bytes, marked(sizeText)),
     { title: 'Limits', help: 'A size limit shows the use at the member that is nearest to its share', cell: limitsOf },
   ];
+  byId('cluster').classList.toggle('long-names', status.keyspaces.some(({ name }) => name.length > SHORT_NAME_LENGTH_MAX));
   update(byId('keyspaces'), [table(columns, status.keyspaces)]);
 }
 
