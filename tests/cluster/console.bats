@@ -131,3 +131,8 @@ start_with_token() {
   start_http_cluster 1
   in_browser fits_a_long_keyspace_name
 }
+
+@test "on a phone, the value of a chosen key comes into view" {
+  use_http 1
+  in_browser scrolls_to_the_value
+}

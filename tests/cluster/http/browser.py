@@ -473,6 +473,19 @@ def fits_a_long_keyspace_name():
         assert all(part in table.text for part in [name, "3 → 4", "4.66 GiB", "ttl 90 min"]), table.text
 
 
+def scrolls_to_the_value():
+    store({b"000": b"short", b"001": 100 * b"line\n", **{b"%03d" % i: b"v" for i in range(2, 50)}})
+    set_screen(390, 600, "light")
+    choose_keyspace(os.environ["KV_KEYSPACE"])
+    for row in list_keys()[:2]:
+        browser.execute_script("arguments[0].scrollIntoView({block: 'end'})", row)
+        row.click()
+        await_true(lambda: f"Value of {row.text}" in text_of("found") and find("#found .value"), "no value")
+        await_true(lambda: browser.execute_script("""return ['#found h3', '#found .value']
+            .map((selector) => document.querySelector(selector).getBoundingClientRect())
+            .every(({top, bottom}) => top >= 0 && bottom <= innerHeight)"""), "the value is out of view")
+
+
 def picture(file, width, theme, seconds):
     bench = ["kv-bench", "--value-bytes", "200", "--clients", "4", "--workload"]
     accounts = ["--keyspace", "accounts", "--records", "500"]

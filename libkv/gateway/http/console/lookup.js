@@ -53,8 +53,18 @@ async function showIn(id, heading, view) {
   placeholder.replaceWith(...await view.catch((error) => [html('p', {}, `The lookup failed: ${error.message}`)]));
 }
 
-/** @type {(ask: Ask, keyspace: string, key: Uint8Array) => Promise<void>} */
-const showValue = (ask, keyspace, key) => showIn('found', ['Value of ', keyView(key), ` in ${keyspace}`], lookUp(ask, keyspace, key));
+/**
+ * Also scrolls to the value, because on a small screen the list of keys pushes it out of view.
+ * @type {(ask: Ask, keyspace: string, key: Uint8Array) => Promise<void>}
+ */
+async function showValue(ask, keyspace, key) {
+  const name = keyView(key);
+  const shown = showIn('found', ['Value of ', name, ` in ${keyspace}`], lookUp(ask, keyspace, key));
+  byId('found').scrollIntoView({ block: 'nearest' });
+  await shown;
+  // A later lookup may have replaced this one.
+  if (name.isConnected) byId('found').scrollIntoView({ block: 'nearest' });
+}
 
 /** @type {(label: Node | string, onClick: () => unknown) => Node} */
 function button(label, onClick) {
