@@ -50,7 +50,7 @@ An incremental backup has no _NAME.dump_ files; use *kv-dump --from*.
 
 ## Incomplete and missing keyspaces
 
-If too many members are down or refilling, *kv-backup* saves what it can read, marks the keyspace as *incomplete*, and exits 3.
+If too many members are down or refilling, or the keyspace has a known loss (*kv-consistency*(7)), *kv-backup* saves what it can read, marks the keyspace as *incomplete*, and exits 3.
 Commands that read such a backup warn, as they do if it is too old to record whether its transactions are whole.
 
 If a partition has no readable replica, or the keyspace is emptied or recreated meanwhile, *kv-backup* saves only the other

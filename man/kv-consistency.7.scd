@@ -163,6 +163,11 @@ hold a write, and the partition may be unavailable while that member is down.
 While N falls, a write needs both the current quorum and the next one among the replicas that stay. From the start of each step,
 writes, and all requests of a cp keyspace, therefore tolerate only as many failures as with the next N.
 
+## Changing R, W and strictness
+
+A get still sees every earlier put that both the old and the new settings promise it. Stronger settings cover earlier writes once
+the change has stopped being pending (*kv-keyspace*(1), *CHANGING THE QUORUMS*).
+
 # SIBLINGS
 
 In an ap keyspace, a put with a context replaces exactly the values that its get has seen. Concurrent puts both stay, as siblings.
@@ -244,8 +249,9 @@ future.
 ## Disputed time
 
 In a cluster of three or more, a member's time is *disputed* after its start, until other members' clocks confirm or outvote it.
-Nothing expires there meanwhile, so a get in an ap keyspace may return a value past its ttl. Only these requests fail, with exit 3:
+Nothing expires there meanwhile. Only these requests fail, with exit 3:
 
+- gets and scans, in any keyspace, that meet a value which has expired by that member's own clock (a running watch warns and retries);
 - puts of a value that expires, also by the keyspace's default ttl;
 - puts and deletes in lww keyspaces;
 - requests for a cp key whose value has a ttl, or gets one from an unfinished transaction.
@@ -297,8 +303,13 @@ until its refill has ended, or if its member is dead. Until an admin runs *kv-me
 - Sloppy requests use the data that is left, and scans print a warning.
 - *kv-status*(1) names the partition and its keyspaces.
 
-If one replica is still whole, the partition's sloppy keyspaces work as usual once the others have caught up. If no replica can
-read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
+A sloppy keyspace has a known loss if the lost replicas are both a write quorum and a majority, and at least one of them has lost its
+data and is not merely dead. With _local-quorum_, they must be a majority in one data centre, and at least two. With W = 1, the
+replacement of one disk is therefore not a known loss. As long as one replica is intact, requests and refills continue, but the cluster
+map records the loss. *kv-status*(1) then reports _data-lost_, the cluster does not settle, and no dump or backup of that keyspace is
+complete (exit 3). That lasts until you run *kv-member accept-loss*, or empty or drop the keyspace.
+
+If no replica can read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
 
 If a member has run without its volume, the volume counts as old when it returns, even if it has the only data. Stop the member,
 mount the volume, start the member, and run *kv-member accept-loss*, which adopts the old directory where no whole replica is left.
@@ -322,8 +333,9 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 
 ## Lost replicas
 
-- In a sloppy keyspace, kv reports no loss while one replica is whole, even if W others have lost their data. Puts that only they
-  had are gone. A backup cannot tell that a fallback has lost hints with its disk.
+- In a sloppy keyspace whose W is below a majority, such as 1, kv reports no loss unless a majority of the replicas is lost. Puts that
+  only the lost replicas had are gone.
+- A backup cannot tell that a fallback has lost hints with its disk.
 - A _local-quorum_ put is only as durable as the majority that acknowledged it. If a data centre's majority then grew, because a
   move was cancelled or ended beside a full disk, kv judges losses by the larger one before repair has spread that put.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
@@ -344,7 +356,7 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
   keyspace.
 - A put that ended as *unknown* can survive a later put or delete that missed its replica. A write with *--strict --w all*
   replaces it.
-- After you alter R, W or strictness, gets may miss earlier puts until *kv-wait --settled* returns.
+- A member that is cut off keeps its old R until it learns of a change, so its gets may miss puts that had a new, lower W.
 
 ## Clocks
 

@@ -30,7 +30,7 @@ A dump may include only some concurrent writes, or part of a transaction. A key 
 A dump is *complete* if it has every write that was acknowledged with the keyspace's W before it began. *kv-dump* reads all hints
 and replicas, and exits 3 if the unread members alone could have acknowledged a write. In a sloppy keyspace, those include
 fallbacks and leaving members; with _local-quorum_, half of one data centre's replicas suffice. A refilling or unconfirmed replica counts
-as unread.
+as unread. A dump is never complete while the keyspace has a known loss (*kv-consistency*(7), *Known losses*).
 
 With the default quorums, any one member may therefore be down. With W = 1, none may be down that can take the keyspace's writes.
 With _local-quorum_, none may be down in a data centre that has only one or two replicas.

@@ -384,6 +384,9 @@ before 0.5.0 refuse format 4. Those before 0.7.0 refuse format 5, also in a back
 target N below N, and the stages 3, 4 and 5 of a slot (with successor 0). Since 0.8.0, no map is written in an earlier format.
 *kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
 
+Versions before 0.8.0 refuse format 6, which is written only while a keyspace has pending quorums or a recorded loss. It adds a
+keyspace's _pending_ and flag 128, and a placement's _losses_. A placement's _n origin_ is also written in format 5, and 0.7.0 ignores it.
+
 Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
 and 64. A kv-gossip sets them on a cp keyspace that lacks them.
 

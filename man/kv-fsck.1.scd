@@ -93,7 +93,7 @@ is doubled.
 	Bad usage, _DIR_ is not a data directory of kv, its daemon is running, or a newer version wrote some of its data.
 
 *6*
-	Something is corrupt. That includes a bad sector in a table or a log segment.
+	Something is corrupt. That includes a bad sector in a table or a log segment: a read that fails with EIO, EBADMSG or EUCLEAN.
 
 *8*
 	_DIR_ is missing, a file cannot be opened or read (check its owner), or stdout cannot be written.

@@ -87,7 +87,8 @@ as missing (*kv-scan*(1)). Without a format, each line is one literal key; sever
 	The usage, a setting, the keyspace or a key is invalid, a limit is exceeded, or the format cannot represent a value.
 
 *3*
-	Unavailable: no coordinator, or too few replicas, answered in time.
+	Unavailable: no coordinator, or too few replicas, answered in time. Or the value may have expired, and the time is disputed
+	(*kv-consistency*(7)).
 
 *5*
 	A key has siblings, and *--siblings* was not given.

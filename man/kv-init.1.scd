@@ -12,7 +12,8 @@ kv-init - create a cluster from members that belong to none
 
 *kv-init* creates a cluster, and prints its id, its numbers of members and partitions, its voters and its keyspaces. It takes each
 member's labels, weight and endpoints from that member's *kv.toml*(5), and chooses an odd number of up to seven voters, spread
-over data centres, racks and hosts. The keyspace _default_ gets N = min(3, members), and majorities as R and W. *kv-init* waits
+over data centres, racks and hosts. The keyspace _default_ gets N = min(3, members), and majorities as R and W. An N below 3 rises by
+itself as hosts join (*kv-keyspace*(1)). *kv-init* waits
 until all running daemons have the cluster map, and names on stderr those that lack it after *--timeout*.
 
 From then on, each member's data directory belongs to this cluster permanently. *kv-init* warns, and names the cause, if N or the

@@ -18,8 +18,7 @@ starts with the keyspace *default*.
 	Creates a keyspace. Its name has 1 to 64 of the characters A-Z a-z 0-9 \_ . - and must not begin with . or -.
 
 *alter*
-	Changes a keyspace's settings while it is in use. After a change of R, W or strictness, gets may miss earlier puts until
-	*kv-wait --settled* returns.
+	Changes a keyspace's settings while it is in use. See *CHANGING THE REPLICAS* and *CHANGING THE QUORUMS*.
 
 *empty*
 	Removes all keys at once, and possibly a concurrent put. The settings and the clients' permissions stay. *empty* names any
@@ -53,15 +52,39 @@ N changes by one replica at a time, in the background, and resumes after a crash
 progress, and *kv-member pause* holds it. Each step waits for the partitions' moves to end, and for any of their members that is
 down. *kv-consistency*(7), *Changing N*, describes R and W during and after the steps.
 
-*Lowering N.* Dead members' replicas are dropped first. A replica is dropped only when the others are whole and have its writes,
-and its disk space is then freed. No other move of these keyspaces begins until the lowering ends. It waits while the new
-placement lacks hosts.
+*Lowering N.* The replicas of dead members are dropped first, then those on full disks, and then those of leaving members. kv chooses
+again if these states change. A replica is dropped only when the others are intact and have its writes, and its disk space is then
+freed. Until the lowering ends, only replicas on full disks begin to move. It waits while the new placement lacks hosts.
+
+*Full disks.* A change is refused (exit 2) if a replica on a full disk would have to stay and be brought in sync. The message names
+the member. If a disk fills later, the change waits until you free space or remove that member, and *kv-status*(1) says so.
 
 *Cancelling.* Alter the keyspace again, at any time. *kv-status*(1) shows the command that cancels the remaining steps.
 If you ask for the original N or placement, replicas that were already dropped are copied again.
 
 Lowering N, or an N above 7, is refused while a member runs a release without these features (_/usr/share/doc/kv/upgrading.md_).
 _operations.md_ has the recipes for adding and retiring a data centre.
+
+## Automatic N
+
+A keyspace that was created without *--n* and *--placement*, such as *default*, has an *automatic* N. If that is below 3, it rises by
+itself as hosts join, up to 3, and the plan of *kv-member add* says so. The rise waits while moves are paused or a replica's disk is
+full. N never falls by itself.
+
+If you name an N or a placement in *create* or *alter*, N is *chosen*, and stays as it is. *alter* asks first if that also pins the N
+of other keyspaces. Below 3, keyspaces with a chosen and an automatic N never share partitions.
+
+# CHANGING THE QUORUMS
+
+A new W, a new strictness and a higher R apply to requests at once, so *alter --w 1* can restore writes during an outage.
+
+If W or the strictness becomes stronger, earlier writes do not meet it yet. The change is then *pending* until the hints are handed
+off and the replicas are in sync, and only from then on do the stronger promises cover those writes. Backups stay complete
+throughout. A lower R that would miss earlier puts also takes effect only then. An R that does not overlap with the new W promises no
+fresh gets, and applies at once.
+
+*alter* says what is pending, *kv-status*(1) says what it waits for, and *--wait* and *kv-wait --settled* wait for its end. A change
+whose R must wait is refused while a member runs the previous release.
 
 # READ-ONLY AND PROTECTED KEYSPACES
 
@@ -122,7 +145,8 @@ These are for *create* only, and their settings cannot be changed later:
 These are for *create* and *alter*:
 
 *--n* _N_
-	The number of replicas of each key, from 1 to 9. The default is 3, or the number of members if that is less.
+	The number of replicas of each key, from 1 to 9. The default is 3. In a smaller cluster it is the number of members, and
+	rises as hosts join (*Automatic N*).
 
 *--placement* _DC_=_N_,...
 	The number of replicas in each data centre; unnamed ones get none. N is their sum. By default, the replicas are spread over as
@@ -162,7 +186,7 @@ These are for *alter* only:
 	Print the plan on stdout, and change nothing.
 
 *--wait*
-	Return when all replicas have moved, as in *kv-member*(1).
+	Return when all replicas have moved, as in *kv-member*(1), and no change of quorums is pending.
 
 The other options are:
 
@@ -175,9 +199,14 @@ The other options are:
 	the command exits 2.
 
 *--json*
-	Print an array for *list*, and an object for *create*, *alter* and *show*. _now_ (the current _n_, _r_ and _w_ while N changes),
-	_group\_by_, _group\_fields_, _bytes\_max_, _read\_only_ and _protected_ are present only where they apply. _transactions_ and
-	_large\_transactions_ are true for a cp keyspace.
+	Print an array for *list*, and an object for *create*, *alter* and *show*. _n_, _r_ and _w_ are the final values. _transactions_ and
+	_large\_transactions_ are true for a cp keyspace. These fields are present only where they apply:
+
+	- _now_ has the current _n_, _r_ and _w_ while N changes or a new R waits.
+	- _pending_ describes a pending change of quorums. Its _awaits_ is _hints_ or _sync_.
+	- _n\_origin_ is _chosen_ or _automatic_ if N is below 3, and the cluster map records its origin.
+	- _has\_loss_ is true while a sloppy keyspace has a recorded loss (*kv-consistency*(7), *Known losses*).
+	- _group\_by_, _group\_fields_, _bytes\_max_, _read\_only_ and _protected_ are the settings of those names.
 
 	*show* adds _dead\_records_ (an estimate of the deleted and expired records in these partitions that await a purge),
 	_purges\_wait\_for_ (the members that block it), and _limit\_used\_ratio_ (USED as a fraction).
@@ -204,7 +233,7 @@ The other options are:
 
 *2*
 	The usage or a setting is wrong, or the change was refused: for example, the name is taken, N exceeds the hosts, R or W exceeds
-	N, an option does not fit the kind, or the keyspace is protected.
+	N, an option does not fit the kind, a needed replica's disk is full, or the keyspace is protected.
 
 *3*
 	No coordinator or no majority of the voters responded, and nothing was changed.

@@ -29,6 +29,8 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	cluster, and not be too old (_/usr/share/doc/kv/upgrading.md_). It may use a dead member's addresses, but not a number that is
 	still listed.
 
+	An automatic N rises with the new host, up to 3 (*kv-keyspace*(1)), and the plan says so.
+
 	If a keyspace still lacks hosts, dead members keep the remaining slots until more members join. *add* and *active* warn if a
 	member would hold fewer than 7 replicas, because the load is then uneven.
 
@@ -38,7 +40,8 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	have fewer hosts than replicas; first lower those with *kv-keyspace*(1).
 
 *replace* _N_=_ENDPOINT_
-	Removes member _N_, which must still be running, and adds the one at _ENDPOINT_, as *add* does.
+	Removes member _N_, which must still be running, and adds the one at _ENDPOINT_, as *add* does. Use it to move a cluster of one
+	member to another host: after an *add*, an automatic N would rise to 2, and the old member could not be removed.
 
 *weight* _N_=_W_
 	Gives the member _W_ times the replicas of a member of weight 1. Unless _W_ is 0, set the same *weight* in its kv.toml, or
@@ -60,7 +63,8 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	Cancels their removal. They keep the replicas that have not moved yet. To undo an *add*, use *remove*.
 
 *label* _N_… [*dc*=_NAME_] [*rack*=_NAME_] [*host*=_NAME_]
-	Changes the location of members, and moves replicas where needed to keep them apart. Change each *kv.toml*(5), too. To move a
+	Changes the location of members, and moves replicas where needed to keep them apart. Change each *kv.toml*(5), too. As in
+	that file, a name may have only letters, digits, \_, - and dots. To move a
 	member to a host that has replicas of the same keys, make it a *standby* first, and *active* afterwards. A host's name is local
 	to its data centre, so all its members must change their data centre in one command.
 
@@ -83,7 +87,7 @@ In an encrypted cluster, *add*, *replace* and *endpoint* need the cluster's key.
 These two actions override a safety check, so they print the risk and ask first. *kv-status*(1) says when one is needed.
 
 *accept-loss*
-	Ends the refill of partitions that have lost too many replicas (*kv-consistency*(7), *Known losses*). It lists them and their
+	Accepts a known loss (*kv-consistency*(7), *Known losses*), so that refills end and backups are complete again. It lists the partitions and their
 	keyspaces, merges what their replicas hold, and waits until the result counts as whole. It gives up the keys that no replica has
 	or can read. Every member that holds such a replica must run with a confirmed start, or be declared dead.
 
@@ -160,8 +164,8 @@ These two actions override a safety check, so they print the risk and ask first.
 	*vouch*, a needed member does not answer or is not ready, or the loss has grown since it was shown.
 
 *4*
-	No answer came in time; *list* shows whether the change was made. For *accept-loss*, the replicas are still being merged, or
-	more was lost meanwhile.
+	No answer came in time; *list* shows whether the change was made. *accept-loss* and *vouch* exit 4 after any failure if
+	they may have taken effect, even in part. Check with *kv-status*(1).
 
 *5*
 	While *remove*, *replace* or *standby* waited, another change undid it.

@@ -78,6 +78,9 @@ _partition\_unreadable_, refuses writes to those keys, and keeps serving all oth
 replica can read that range, and kv-node then logs _partition\_mended_. Until then, the damaged table and those in its key range
 cannot be compacted. If it was just flushed, neither can any newer table.
 
+A failed read counts as damage only if its error is EIO, EBADMSG or EUCLEAN. Any other error fails the request, and marks nothing as
+damaged.
+
 *What to do:* usually nothing; *kv-wait --settled* returns when the replica is repaired. If kv-node logs _partition\_not\_mended_
 or exits with 6, the damage is in hints or in data that a start needs. Then, or if *kv-status*(1) reports a loss, follow the
 recipe "Data is corrupt". Keep the directory if there are no other replicas.

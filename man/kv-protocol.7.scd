@@ -537,7 +537,8 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 
 *cluster*
 	Returns cluster, epoch, partitions, reason, asked\_member, voters, keyspaces and members. Each member has member, liveness,
-	dc, rack, host, weight, daemons, slots, first\_slots, and the _endpoint_ of its coordinator.
+	dc, rack, host, weight, daemons, slots, first\_slots, and the _endpoint_ of its coordinator. A member that is not alive has
+	_silent\_seconds_, the time for which this coordinator has seen it so.
 
 	_release_ is the release in the cluster map, as text with its major and minor number. Each member that was heard has its own
 	_release_. _release\_needed_ is the minor number of the oldest release that can read the map; older members are ignored.
@@ -549,13 +550,13 @@ verbs, including _monitor_. Apart from them, a _monitor_ may send only *GetRoute
 *ring*
 	Returns the same, plus placements, each with id, n, and a row for each partition (slots, fallbacks, leaving, changed). A slot
 	has an owner, a successor while it moves, and successor\_is\_read in the move's last stage. A slot that is being dropped
-	has _dropping_, and _is\_read_, which is false once reads leave it out.
+	has _dropping_, and _is\_read_, which is false once reads leave it out. A placement with recorded losses has _losses_
+	(partition, epoch).
 
 *keyspaces*
 	Returns an array of maps with name, id, kind, n, r, w, strict, lww and created\_epoch. Where they apply, it adds r\_quorum,
 	w\_quorum, group\_by, group\_fields, read\_only, protected, transactions and large\_transactions. The last two are true
-	for a cp keyspace. While N changes, n, r and w
-	are the targets, and _now_ has the current values.
+	for a cp keyspace. n, r and w are the final values. _now_, _pending_, _n\_origin_ and _has\_loss_ are as in *kv-keyspace*(1).
 
 *status*
 	Returns member, epoch, gossip\_lost, and a map of counters for each of coordinator, node, gossip and repair.
@@ -610,7 +611,8 @@ The other verbs need the role _admin_:
 
 *keyspace-create*
 	Takes name, and optionally kind and group\_by (str), strict (boolean), and n, r, w and group\_fields (integer; r and w may be
-	253 or 252). The boolean transactions has no effect on a cp keyspace, and true is _invalid_ for an ap keyspace. Returns _epoch_
+	253 or 252). n\_origin is a number as in *THE CLUSTER MAP*; without it, a given n counts as chosen.
+	The boolean transactions has no effect on a cp keyspace, and true is _invalid_ for an ap keyspace. Returns _epoch_
 	once the voters have agreed, or _unknown_ if they time out.
 
 *map*
@@ -820,7 +822,8 @@ _liveness_ is 0 for alive, 1 for suspect and 2 for down.
 
 Before a slot is dropped or moves to another data centre, the replicas that stay must be compared with all others of the row. Until
 then, they are listed in _refilling_ of *OwedTold* and _filling_ of *MoveStatusTold*. _synced_ in *OwedPaid* reports that
-comparison, and ends no refill.
+comparison, and ends no refill. Pending quorums use the same comparison. _hints_ in *MoveStatusTold* lists the partitions in which a
+step waits for the member's hints, because it is leaving them or quorums are pending.
 
 # THE CLUSTER MAP
 
@@ -831,20 +834,20 @@ map        [format, cluster id (bin 16), epoch, partition bits, members, voters,
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
              release: the minor number of the release that all members have been seen to run;
              6 if it is absent
-             format: 5 while a client has role 3, an n or target n is above 7, a target n is
-             below its n, or a slot has stage 3 to 5; else 4 while a keyspace has flag 64,
-             else 3 while one has flag 16, else 2 while one has key groups, else 1
+             format: 6 while a keyspace has pending or flag 128, else 5; 1 to 4 are only read
              the last five: omitted from the end if empty, false or absent
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: four, by daemon number
              state: 0 active, 1 standby, 2 leaving, 3 dead
 voters     array of member numbers
-placement  [id, n, counts, table {, grows, target n, target counts}]
+placement  [id, n, counts, table {, grows, target n, target counts, n origin, losses}]
              counts: flat array: dc, replicas, ...
              table: a row for each partition
              grows: true while a raise of N leaves members with two slots in a row
              targets: only while N changes; n and counts then describe the current step,
              and counts are empty while target n is below n
+             n origin: 0 not recorded, 1 chosen, 2 automatic
+             losses: flat array: partition, epoch that recorded its loss, ...
 row        [changed, owners, fallbacks, leaving, moves {, purge round, floor, ap floor}]
              moves: flat array: slot index, successor, stage, ...
              stage of a move: 1 the owner is read, 2 the successor is read
@@ -853,14 +856,18 @@ row        [changed, owners, fallbacks, leaving, moves {, purge round, floor, ap
              purge round, floor: only after a purge
              ap floor: only while it is below the floor
 keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
-            {, r quorum, w quorum, target r, target w, separator (bin), fields, bytes max}]
+            {, r quorum, w quorum, target r, target w, separator (bin), fields, bytes max,
+            pending}]
              kind: 0 ap, 1 cp
              flags: 1 strict, 2 last write wins, 4 read-only, 8 protected, 16 and 64 transactions
-             (kv-gossip sets both on every cp keyspace), 32 only in old maps
+             (kv-gossip sets both on every cp keyspace), 32 only in old maps, 128 has a loss
              quorums: 0, or 253 (local-quorum) or 252 (each-quorum) to override r and w
              targets: the final R and W while N changes, else 0
-             separator, fields: only with key groups or a size limit; empty separator: no groups
-             bytes max: only with a size limit
+             separator, fields: only with key groups or a later field; empty separator: no groups
+             bytes max: 0 or absent without a size limit
+pending    [earlier Ws, awaits hints (bool), r, r quorum]
+             earlier Ws: flat array: N - W, w quorum, ...
+             r: the R that takes effect at the end, or 0
 client     [name, public key (bin 32), role, keyspace names]
              role: 0 read, 1 write, 2 admin, 3 monitor; no keyspace names: all
 ```

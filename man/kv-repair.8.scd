@@ -46,7 +46,8 @@ that kv-repair. After that, while it is down, they send the records one by one, 
 A replica that has lost data is whole again once it is in sync with all others. A member that is down or whose start is
 unconfirmed delays that, but one with a full disk does not.
 
-If too many replicas are lost, the refill lasts until *kv-member accept-loss* (*kv-consistency*(7), *Known losses*). A refilled
+If too many replicas are lost, the refill lasts until *kv-member accept-loss* (*kv-consistency*(7), *Known losses*). If only
+sloppy keyspaces have the loss and one replica is intact, kv-repair records the loss in the cluster map, and the refill ends. A refilled
 replica with cp keys counts as lost until the next change of the cluster map for its partition.
 
 ## Damage

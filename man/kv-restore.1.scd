@@ -53,7 +53,8 @@ Without *--keyspace* or *--keep-existing*, it asks before it writes into keyspac
 - One that is not in the backup is not changed.
 
 With too few hosts, a new keyspace loses its placement by data centre, and then gets a lower N. A majority R or W stays one, and
-R + W stays above N if it was. The plan shows these differences.
+R + W stays above N if it was. A lowered N is automatic (*kv-keyspace*(1)), and so is one that was automatic in the backup. Such a
+keyspace gets as many replicas as the hosts allow, up to 3, also when hosts join later. The plan shows these differences.
 
 Protection is never removed, and *the read-only flag is not restored*. A read-only keyspace stops the restore before any change.
 A size limit is restored after the keys. An existing one applies throughout, and is never lowered or removed.

@@ -45,7 +45,7 @@ Each row of partitions begins with the number of its first partition. A partitio
    4          2 drops its replica
 ```
 
-*kv-repair*(8) carries out these steps, and _/usr/share/doc/kv/sizing.md_ estimates their time. A move waits while its old or new
+*kv-repair*(8) carries out these steps, and _/usr/share/doc/kv/sizing.md_ estimates their time. No move begins towards a full disk. A move waits while its old or new
 owner is down, or a kv-repair that must fill the replica or deliver hints for it. It also waits while the new owner repairs damaged
 data. A move to another data centre waits until all replicas of its partition are running and in sync, and so does each step that
 lowers N. Such a step needs the kv-node and the kv-repair of every owner that is not declared dead.
@@ -58,7 +58,7 @@ lowers N. Such a step needs the kv-node and the kv-repair of every owner that is
 
 *--json*
 	Print one JSON object with the members, the keyspaces and the _placements_. A placement has a row for each partition, with its
-	slots and fallbacks. This option cannot be combined with *--svg*.
+	slots and fallbacks. While a loss is recorded, its _losses_ lists each _partition_ with the _epoch_ of the record. This option cannot be combined with *--svg*.
 
 ; include endpoint
 

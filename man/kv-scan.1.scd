@@ -140,7 +140,8 @@ something that they need is marked.
 	The usage, a setting or the keyspace is invalid, or the format cannot represent a record.
 
 *3*
-	Keys may be missing or old: too few complete replicas answered in time, or the keyspace was emptied or recreated.
+	Keys may be missing or old: too few complete replicas answered in time, or the keyspace was emptied or recreated. A scan also
+	stops at a value that may have expired while the time is disputed (*kv-consistency*(7)).
 
 *5*
 	A key has siblings, and *--siblings* was not given.

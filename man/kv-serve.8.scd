@@ -20,6 +20,9 @@ On SIGTERM, SIGINT or SIGQUIT it stops the daemons, beginning with kv-coordinato
 Without *--founders* and *--join*, a new member waits for *kv-init*(1) or *kv-member add*. Start it that way, too, to change its address with *kv-member endpoint*.
 If that changes its *--host*, also run *kv-member label*.
 
+A cluster of one or two members gains replicas as hosts join, up to three (*kv-keyspace*(1), *Automatic N*). To move a cluster of one member to another host,
+use *kv-member replace* instead of *--join*.
+
 # FOUNDERS
 
 The founders create a cluster once all of them have answered for 15 seconds, have the same list and partitions, and belong to none. Until then each logs whom it waits for.

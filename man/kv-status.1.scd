@@ -27,6 +27,10 @@ _/usr/share/doc/kv/troubleshooting.md_. Follow it, and repeat *kv-status* until 
 something that only you know, alternatives follow as _, or, if CONDITION, COMMAND_. The conditions are _it runs_ (the member may
 only be cut off), _it is lost_ (its machine is gone for good), _no space can be freed_ and _there is no spare host_.
 
+If several members are down, the advice has a start command for each of the first five, separated by semicolons, and the conditions are
+_they run_ and _they are lost_. It offers *kv-member dead* only for a member that has been silent for five minutes. Until then, it names
+the recipe "A member is down".
+
 The first line of stdout has the cluster, the epoch of its map, and its numbers of partitions and members. A row for each member
 follows, with *-* for what it has not reported. The columns keep their names and order; a new one comes at the end.
 
@@ -82,13 +86,19 @@ _trouble:_
 	The problem needs an admin. It concerns disks, lost data, the voters, the network, addresses, clocks, settings or the load.
 
 _finding:_
-	Requests fail (_outage_), members are catching up, N is changing (_n-changes_), or a member or daemon is down. The last becomes
-	a trouble if it holds up a refill, a purge or a change of N, or if a move waits for that kv-repair.
+	Requests fail (_outage_), members are catching up, replicas are missing, N or the quorums are changing, or a member or daemon is
+	down. The last becomes a trouble if it holds up a refill, a purge or a change of N, or if a move waits for that kv-repair.
 
 _upgrade:_
 	The members run different releases (_release-differs_). This alone leaves the cluster healthy.
 
-A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_ and _n-changes_, and otherwise _degraded_. These
+A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_, _n-changes_ and _quorums-change_, and otherwise
+_degraded_. The last two are _degraded_ troubles while they wait for a full disk.
+
+A cluster is healthy only if every partition has N intact replicas on running members. Otherwise, unless another finding explains it,
+the finding is _replicas-missing_. A planned move or a rising N leaves no replica missing.
+
+These
 findings have thresholds or rules that their evidence does not show:
 
 _setting-differs_

@@ -29,7 +29,7 @@ member of three down, they succeed, but *--ready* waits. Dead members (*kv-membe
 
 The cluster is *settled* when it is ready, and:
 
-- no replica is moving or due to move, no N is still changing, and no member is leaving;
+- no replica is moving or due to move, no N is changing or due to rise, no change of quorums is pending, and no member is leaving;
 - every voter that lost its disk votes again;
 - no member holds hints, owes repairs or is refilling;
 - every Merkle tree is built, and all replicas are equal;
@@ -48,10 +48,10 @@ daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is
 30 seconds, and one more for each thousand records. For tests, see *timer_speedup* in *kv.toml*(5).
 
 A cluster does not settle while *kv-status*(1) has one of these findings: _log-failed_, _votes-not-stored_, _voters-lost_,
-_seeds-silent_, _time-disputed_, _release-too-old_ or _data-lost_. After the last, it needs the missing data or *kv-member accept-loss*.
+_seeds-silent_, _time-disputed_, _release-too-old_ or _data-lost_. For the last, see *Known losses* in *kv-consistency*(7).
 
 If waiting cannot remove the cause, as with too few hosts, a full disk or a split network, *kv-wait* prints that finding
-first, repeats it every ten seconds, and keeps waiting. Members whose settings differ do not keep it waiting.
+first, repeats it every ten seconds, and keeps waiting. Members whose settings differ do not keep it waiting, nor does _n-unconfirmed_.
 
 # OPTIONS
 
