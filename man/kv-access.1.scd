@@ -27,21 +27,18 @@ secret key. The secret key is stored nowhere else. *add* needs an encrypted clus
 *new-client* makes such a file without a cluster, from the key in *KV_KEY_FILE* and the coordinators in *--endpoint*. *public-key* prints the public key of the client's file
 in *--config*. The client can connect once *add --public-key* has registered that.
 
-A single command uses the first listed coordinator that answers. So *add* groups the coordinators by data centre, and rotates each group by one member
-for each new client. Members that are not active come last in their group. The first group is the data centre of *--dc*, or else that of the
-lowest member. All data centres share one rotation, so add the clients of one data centre in a row.
-
-The list does not follow changes of members; *kv-network*(7) describes routing and DNS names, which do.
+A single command uses the first listed coordinator that answers, so *add* begins each new client's list at another member. The data
+centre of *--dc* comes first, or else that of the lowest member. The list does not follow changes of members; *kv-network*(7) describes
+routing and DNS names, which do.
 
 A file that receives the output of *add*, *new-client* or *new-cluster-key* gets mode 600, because kv refuses a key that other
 users may read. A file that root shares with another group by mode 640 keeps that. On a host with other users, also set *umask
 077* first, or they could open the file before its mode is changed.
 
 *alter* changes a client's role or replaces its keyspaces, and *remove* revokes its key. Both also apply to open connections, and
-are logged as _admin\_change_. A coordinator enforces a change as soon as it has the new cluster map. The commands wait for that
-(*kv*(7), *COMMANDS*), and exit 4 if a coordinator that answers still lacks the map. A coordinator that knows of a newer map, but
-has failed to fetch it for the patience, refuses all requests that are made with clients' keys. After a start or a pause, it first
-asks the other members whether its map is the newest.
+are logged as _admin\_change_. The commands wait until the coordinators enforce the change (*kv*(7), *COMMANDS*). A coordinator that
+knows of a newer cluster map, but cannot fetch it, refuses all requests that are made with clients' keys (*kv-coordinator*(8)). After a
+start or a pause, it first asks the other members whether its map is the newest.
 
 The cluster and its backups remember the last 1,024 revoked keys. *add --public-key* refuses such a key, unless *--readmit* is given.
 With *--if-absent* it warns, leaves the key out, and exits 0.
@@ -94,7 +91,7 @@ of an older release cannot join (_/usr/share/doc/kv/upgrading.md_).
 	It also fails if the client is absent and the file that it would append to is not empty.
 
 *--json*
-	Print JSON: an array of clients, each with _name_, _role_, _public\_key_, _keyspaces_.
+	Print the clients as a JSON array.
 
 ; include endpoint
 
@@ -106,23 +103,17 @@ of an older release cannot join (_/usr/share/doc/kv/upgrading.md_).
 
 # EXIT STATUS
 
-*0*
-	Done.
-
 *2*
-	Bad usage or settings; there is such a client already, or none of that name; or the key was revoked.
+	The client exists already or is unknown, or the key was revoked. The usage or a setting may also be wrong.
 
 *3*
-	No coordinator answered, or no majority of the voters: nothing was changed.
+	Nothing was changed, because no coordinator or no majority of the voters answered.
 
 *4*
 	No answer in time; the change may have been made. Check with *list*. After *alter* or *remove*, this can also mean that the
 	change was made, but a coordinator does not enforce it yet. The message names its member; stop it, or see *kv-status*(1).
 
-; include exit-denied
-
-*8*
-	stdout cannot be written, or a file cannot be read.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -13,15 +13,15 @@ kv-can-stop - check whether reads and writes succeed without a member
 *kv-can-stop* checks whether the cluster can do without _MEMBER_. *kv-rolling-restart*(8) uses it. The answer is no in these cases:
 
 - Reads or writes would fail in some partitions, with each keyspace's R and W and the members that run and reach each other.
-  This is judged for each data centre in which another coordinator answers, as in *kv-status*(1). A centre without one is
-  judged for the keyspaces that no other centre serves. The data centre and the partitions are named on stderr. A network path that was cut less than 20 seconds ago may still count as working.
+  Each data centre is judged separately, as in *kv-status*(1), and stderr names the data centre and the partitions. A network path that
+  was cut less than 20 seconds ago may still count as working.
 - _MEMBER_ may hold the only copy of an acknowledged put, because another replica is refilling or its start is unconfirmed.
   A running kv-node that cannot be asked is assumed to hold such a copy. *kv-wait --settled* waits until that is over.
 - The voters would lose their majority, so the cluster map could not change, and a restarted member would serve no strict or cp
   request. A cluster with fewer than three voters can never spare one, so there *kv-can-stop* only warns.
 
-Dead members do not count. A member whose kv-coordinator does not answer counts as stopped, and a refusal names it.
-For reads and writes, so does one that would still lose packets.
+Dead members are ignored. A member whose kv-coordinator does not answer is treated as stopped, and a refusal names it. A member whose
+link loses packets is also assumed to serve no reads and writes.
 
 The recipe "A member cannot be stopped" in _/usr/share/doc/kv/troubleshooting.md_ says what to do after a refusal.
 
@@ -49,19 +49,12 @@ The recipe "A member cannot be stopped" in _/usr/share/doc/kv/troubleshooting.md
 	The member can be stopped.
 
 *1*
-	Reads or writes would fail in some partitions, the member may hold the only copy of a put, or the voters would lose their
-	majority.
+	The member cannot be stopped.
 
 *2*
 	Bad usage or settings, or there is no such member or data centre.
 
-*3*
-	No coordinator answered.
-
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

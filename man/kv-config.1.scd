@@ -25,7 +25,7 @@ daemon or gateway would use, name its file in *KV_CONFIG*.
 	at the top of the file, and those of its own section. Unset settings and secrets are left out. The role _monitor_ is enough.
 
 *--json*
-	Print JSON Lines with each setting's _name_ and, if it is set, _value_ and _from_. *--member* adds the array _daemons_.
+	Print JSON Lines, with an object for each line.
 
 ; include keyspace
 
@@ -39,9 +39,6 @@ daemon or gateway would use, name its file in *KV_CONFIG*.
 
 # EXIT STATUS
 
-*0*
-	Done.
-
 *2*
 	The usage is wrong, or a setting is unknown or malformed. For an error in the file, the message names the line.
 	With *--member* also: there is no such member, or its release is too old to report its settings.
@@ -50,10 +47,7 @@ daemon or gateway would use, name its file in *KV_CONFIG*.
 	With *--member*: no coordinator answered, or the member or one of its daemons did not. The settings of its other daemons are
 	still printed.
 
-; include exit-denied
-
-*8*
-	The file cannot be read, or stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -57,10 +57,10 @@ higher timestamp wins, and the other is discarded although it was acknowledged. 
 # EVERY KEYSPACE
 
 *Failed and unknown writes*
-	Exit 3 (*unavailable*) means that nothing was stored. Exit 4 (*unknown*) means that the write may have been stored, and may
+	For a write of one key, exit 3 (*unavailable*) means that nothing was stored. Exit 4 (*unknown*) means that the write may have been stored, and may
 	become visible later.
 
-*Safe to try again*
+*Safe to retry*
 	A put remains one write when the client library or a coordinator retries it. If kv cannot find out whether an earlier attempt
 	was stored, a strict put ends as *unknown*, but a sloppy put is applied again. That can bring back a value that was deleted
 	meanwhile, and in an lww keyspace it can replace a newer put.
@@ -95,23 +95,17 @@ A replica with a full disk, a failed log or a stalled disk still answers reads, 
 too few replicas, a put fails with exit 3, or with exit 4 if a replica may have stored it. The error names the full disks, which
 still accept deletes.
 
-The metric *kv\_coordinator\_fallback\_answers\_total* counts the puts and gets whose quorum needed a fallback.
-
 ## Slow replicas
 
-A coordinator *gives up* a replica that is down, is stopping, or has been silent for the *patience*. Only then, or while the replica
-is refilling or its start is unconfirmed, can a fallback count in its place. A replica that answers other requests is not given
-up, however slow it is for one.
+A coordinator treats a replica as down if it is stopping, or has been silent for the replica timeout. That is _coordinator.patience_ in
+*kv.toml*(5), one second by default; raise it for slow disks and networks. Only then, or while the replica is refilling or its start is
+unconfirmed, can a fallback count in its place. A replica that answers other requests is not treated as down, however slow it is for
+one. A put waits for the replica that mints it, even a slow one, and a strict put ends as *unknown* if that replica goes down.
 
-A get that finds a replica slow asks another. A put, however, waits for the replica that mints it, even a slow one, until that
-replica is late. If the replica is given up, a strict put ends as *unknown*.
-
-The patience is _coordinator.patience_ in *kv.toml*(5), one second by default. Raise it for slow disks and networks.
-
-*A pause of any process or disk that is shorter than the patience changes no result*, unless a timeout or ttl ends during the
-pause, or a queue fills up. A patience above one second does not cover longer pauses of a whole daemon, because gossip reports
-those. A member that keeps pausing counts as slow, and ap puts skip it (*kv-network*(7)). In the seconds in which that
-begins or ends, concurrent plain puts may become siblings, as they may when a member fails.
+*A pause of any process or disk that is shorter than the replica timeout changes no result*, unless a request's timeout or a ttl ends
+during the pause, or a queue fills up. A replica timeout above one second does not cover longer pauses of a whole daemon, because gossip
+reports those. While a member fails, or is marked as slow or as recovered (*kv-network*(7)), concurrent unconditional puts may become
+siblings.
 
 # CHOOSING R AND W
 
@@ -145,8 +139,8 @@ Quorums by data centre never count fallbacks.
 *each-quorum*
 	The request needs a majority in every data centre. Such a get or scan sees the local-quorum puts of all data centres.
 
-A data centre that is cut off from the voters still serves local-quorum requests of a sloppy keyspace, even if its members
-restart.
+A data centre that is cut off from the voters still serves local-quorum gets and puts of a sloppy keyspace, even if its members
+restart. After such a restart, its scans exit 3.
 
 A data centre that loses its last replica of a key refuses local-quorum writes from the start of that step, and then also reads
 (exit 2). It also refuses such writes while its only replica moves in or out.
@@ -154,14 +148,13 @@ A data centre that loses its last replica of a key refuses local-quorum writes f
 ## Changing N
 
 When *kv-keyspace alter* changes N, an R or W that was a majority remains one. If R + W was greater than N, it remains greater,
-and gets stay fresh at every step. *kv-keyspace show* prints the final values, and its *--json* has the current ones in _now_.
+and gets stay fresh at every step.
 
-While N rises, R and W may be higher than their final values, and a lower R or W takes effect after the last step. Until a new
-replica is filled, the member that it is copied from counts twice, except in quorums by data centre. Fewer than W members may then
-hold a write, and the partition may be unavailable while that member is down.
+While N rises, R and W may be higher than their final values, and a lower R or W may take effect only after the last step. Until a new
+replica is filled, fewer than W members may hold a write, and a partition may be unavailable while the member that it is copied from is
+down. Quorums by data centre are exempt from that.
 
-While N falls, a write needs both the current quorum and the next one among the replicas that stay. From the start of each step,
-writes, and all requests of a cp keyspace, therefore tolerate only as many failures as with the next N.
+While N falls, writes and all requests of a cp keyspace tolerate only as many failures as with the next lower N.
 
 ## Changing R, W and strictness
 
@@ -172,16 +165,9 @@ the change has stopped being pending (*kv-keyspace*(1), *CHANGING THE QUORUMS*).
 
 In an ap keyspace, a put with a context replaces exactly the values that its get has seen. Concurrent puts both stay, as siblings.
 Siblings with the same bytes are shown as one, and a put wins over a concurrent delete. There is no compare-and-set, whatever R and
-W are, so two clients can both sell the last ticket:
+W are, so two clients can both read a stock of 1, and both sell the last ticket.
 
-```
-client 1    get stock               1, context c
-client 2    get stock               1, context c
-client 1    put stock=0, context c  acknowledged
-client 2    put stock=0, context c  acknowledged
-```
-
-A *plain* put or delete, which has no context, replaces whatever it finds, including values that its writer has not read.
+An unconditional (*plain*) put or delete, which has no context, replaces whatever it finds, including values that its writer has not read.
 
 If a key has siblings, *kv-get* exits 5. To resolve them, use *kv-merge*(1), or put the merged value with the context of
 *kv-get --siblings*.
@@ -219,17 +205,18 @@ A transaction needs a majority of the replicas of each key. After exit 4, all of
 does. kv never repeats it; an application safely can, if a condition would fail the second time.
 
 Other requests wait while a transaction has locked their keys. If its coordinator dies, they complete or abort it after the
-patience, or later if it is large. A locked value does not expire, and a transaction sees all or none of the values that expire at
+replica timeout, or later if it is large. A locked value does not expire, and a transaction sees all or none of the values that expire at
 the same moment, as far as the members' clocks agree.
 
 The guarantee has these limits:
 
 - A transaction covers one keyspace, and must name all its keys. It cannot lock a range.
 - A scan or dump may show a part of a concurrent transaction, and a watch reports each key separately. *kv-backup*(1) keeps each
-  transaction whole.
+  transaction atomic.
 - A transaction exits 3 if the disks lack the space to finish or undo it (*FULL DISK* in *kv-node*(8)).
-- If the smallest key that a transaction writes loses its majority meanwhile, the other keys are unavailable too. If another key
-  loses it after the commit, the smallest key takes no further transaction. *kv-dump --r 1* then warns, and may show a part of the
+- If the smallest key that a transaction writes loses its majority meanwhile, the other keys are unavailable too. If any other key
+  loses its majority after the commit, the transaction cannot finish, and the smallest key accepts no further transaction until it does.
+  *kv-dump --r 1* then warns, and may show a part of the
   transaction.
 - Losing a majority of a key's replicas for good can leave a part of a transaction.
 
@@ -256,7 +243,7 @@ Nothing expires there meanwhile. Only these requests fail, with exit 3:
 - puts and deletes in lww keyspaces;
 - requests for a cp key whose value has a ttl, or gets one from an unfinished transaction.
 
-*kv-status*(1) reports a dispute. To end it, start more members or correct the wrong clock.
+*kv-status*(1) reports a dispute, and names the recipe that ends it.
 
 # DELETES AND EXPIRY
 
@@ -268,17 +255,13 @@ it loses them within seconds.
 A purge removes tombstones and expired values from the disks, once no older value can come back. There is no grace period, so a
 member may be away for any length of time.
 
-A purge begins in about half a minute once these records are an eighth of a keyspace. Fewer suffice on a full disk, near the
-keyspace's size limit, or if scans keep skipping them. The rest wait for up to a day, or for *kv-repair-now --reclaim*.
+Purges run by themselves: soon if there is much to free, and otherwise within a day. *kv-repair-now --reclaim* starts one at once, and
 *kv-node*(8), *DISK SPACE*, says when files shrink.
 
-A member that is down delays some purges until it returns or is declared dead, and *kv-status*(1) names it:
-
-- If it is a fallback or is leaving, the tombstones of ap keyspaces stay. Undeliverable hints have the same effect.
-- If it is a replica, all tombstones stay. The same goes for a replica that is refilling or has a bad link, and for the records
-  that a full disk has missed. Expired values are still freed if a majority of the replicas runs.
-
-With N = 3 and up to seven members, each member is a replica or a fallback of every partition.
+Tombstones stay while a replica is down, is refilling or has a bad link, and so do the records that a full disk has missed. Expired
+values are still freed if a majority of the replicas runs. In ap keyspaces, tombstones also stay while a fallback or a leaving member is
+down, or hints cannot be delivered. *kv-status*(1) names the member, which must return or be declared dead. With N = 3 and up to seven
+members, each member is a replica or a fallback of every partition.
 
 # WHEN DATA IS LOST
 
@@ -290,7 +273,7 @@ An acknowledged put survives the loss of any W - 1 of the disks that held it. Re
 The voters record each start of a kv-node, and so detect a directory that was wiped, restored or mounted late. That member's
 replicas then refill before they count again (*kv-node*(8), *STARTS AND REFILLS*).
 
-Until a majority of the voters has confirmed its start, a member counts for no strict or cp request. Sloppy requests can use it
+Until a majority of the voters has confirmed its start, a member is not eligible for strict or cp quorums. Sloppy requests can use it
 after three seconds. If the voters are lost, see *RECOVERY* in *kv-member*(1).
 
 ## Known losses
@@ -312,7 +295,7 @@ complete (exit 3). That lasts until you run *kv-member accept-loss*, or empty or
 If no replica can read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
 
 If a member has run without its volume, the volume counts as old when it returns, even if it has the only data. Stop the member,
-mount the volume, start the member, and run *kv-member accept-loss*, which adopts the old directory where no whole replica is left.
+mount the volume, start the member, and run *kv-member accept-loss*, which adopts the old directory where no intact replica is left.
 Writes that only the temporary directory had are lost, so keys may have old values or return after a delete. Damaged blocks of
 other replicas need a second *accept-loss*.
 
@@ -351,8 +334,8 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 
 ## Concurrent writes in ap keyspaces
 
-- A plain delete may remove a concurrent put. *kv-del --context* keeps such puts, except in an lww keyspace.
-- A plain put may fail to replace an older value that has a later timestamp. That value stays as a sibling, or wins in an lww
+- An unconditional delete may remove a concurrent put. *kv-del --context* keeps such puts, except in an lww keyspace.
+- An unconditional put may fail to replace an older value that has a later timestamp. That value stays as a sibling, or wins in an lww
   keyspace.
 - A put that ended as *unknown* can survive a later put or delete that missed its replica. A write with *--strict --w all*
   replaces it.

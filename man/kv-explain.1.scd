@@ -33,18 +33,16 @@ Replicas may differ briefly after a write, and for longer after a member was dow
 imply a wrong read.
 
 Below the table, each sibling has a line with its dot, its size or *deleted*, and when it was written and expires, in the
-cluster's time. A cp key has a *version* in place of the dot, and the *ballot* (epoch, time and step) of the round that wrote
-it. Replicas with the same ballot have the same record.
+cluster's time. A cp key has a *version* in place of the dot, and the *ballot* of the round that wrote it. Replicas with the same ballot
+have the same record.
 
-An intent has a line with the attempt's id, the transaction's start time and primary key, and the planned change. The primary's
-intent lists the other keys instead, and is the only one that turns from *pending* to *committed*.
+An intent has a line with its transaction and the planned change. Only the intent at the transaction's primary key turns from *pending*
+to *committed*.
 
 # OPTIONS
 
 *--json*
-	Print one JSON object with _key_ (or _key_b64_), _token_, _partition_, _slots_, _fallbacks_, _replicas_ by member,
-	_slots_differ_, and _seconds\_since\_proven\_equal_ (or null). With key groups it also has _group_ (or _group_b64_) and
-	_group\_token_. A locked record has _intent_. Tokens are 64-bit numbers, which jq 1.6 and JavaScript round.
+	Print one JSON object. A key or group that is not UTF-8 is in _key_b64_ or _group_b64_. Tokens are 64-bit numbers, which jq 1.6 and JavaScript round.
 
 ; include keyspace
 
@@ -64,13 +62,7 @@ intent lists the other keys instead, and is the only one that turns from *pendin
 *2*
 	Bad usage or settings, an empty or too long key, or no such keyspace.
 
-*3*
-	No coordinator answered.
-
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

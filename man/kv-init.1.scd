@@ -39,20 +39,15 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 	concurrently and repeatedly.
 
 *--founder* _NUMBER_
-	Act for this member, as *kv-serve*(8) and *kv-setup*(8) do; see FOUNDERS there. It succeeds if any cluster has the member. It creates one only if the
-	_gossip.seeds_ of every member are exactly the endpoints of *--member*, in the order of their numbers.
+	Act for this member, as *kv-serve*(8) and *kv-setup*(8) do; see FOUNDERS in *kv-serve*(8). It succeeds if any cluster has the member.
+	It creates one only if the _gossip.seeds_ of every member are exactly the endpoints of *--member*, in the order of their numbers.
 
-*--listen-time* _DURATION_
-	With *--founder*, how long all members must stay without a cluster before one is created. The default is _15s_.
-
-*--peers* _ENDPOINT_
-	With *--founder*, a name for all members, with the port of their kv-gossips. A cluster is created only if each of its addresses answers, and belongs to none.
-
-*--no-create*
-	With *--founder*, only wait until one of the members has a cluster.
+*--listen-time* _DURATION_, *--peers* _ENDPOINT_, *--no-create*
+	With *--founder*, these set the time to listen for an existing cluster (15s), give a name for all members, and forbid creating a
+	cluster. They exist for *kv-serve*(8), which describes their effects.
 
 *--json*
-	Print one line of JSON: _cluster_, _epoch_, _members_, _partitions_.
+	Print one line of JSON.
 
 ; include help
 
@@ -73,8 +68,7 @@ Nothing is created if a member belongs to a cluster already, or does not answer 
 *7*
 	Access to a member was denied, because its socket belongs to another user, or it is on another host and there is no key. With *--founder*, another founder has another cluster key.
 
-*8*
-	stdout could not be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -28,9 +28,8 @@ starts with the keyspace *default*.
 	Removes the keyspace with all its keys. A new keyspace of the same name is empty.
 
 *list*, *show*
-	Print a row for each keyspace, or for one, as *create* and *alter* also do. CREATED-EPOCH is the cluster map's epoch at its
-	creation. The columns TTL, LWW, PLACEMENT, GROUP-BY (in quotes), FIELDS, READ-ONLY, PROTECTED, TRANSACTIONS and BYTES-MAX appear
-	only if a keyspace has that setting. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks
+	Print a row for each keyspace, or for one, as *create* and *alter* also do. The column of an optional setting, such as TTL, appears
+	only if a keyspace has it. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks
 	purges.
 
 *empty* and *drop* cannot be undone, so consider *kv-dump*(1) first. They ask for confirmation, and remove nothing if somebody
@@ -44,8 +43,8 @@ A change returns when all running members have it (*kv*(7), *COMMANDS*), so a pu
 centre's number and lower another's. If a keyspace has a placement, *--n* alone cannot change N. A new keyspace shares the partitions
 of one with the same N and placement, and they then change together; *kv-ring*(1) lists these groups.
 
-*alter* first prints a plan on stderr: the replicas and bytes to copy and to drop, and each affected keyspace's N, R and W before
-and after. THEN SURVIVES shows the failures that a key's own replicas then tolerate, without fallbacks. *alter* asks for
+*alter* first prints a plan on stderr. Its column THEN SURVIVES shows the failures that a key's own replicas will tolerate,
+without fallbacks. *alter* asks for
 confirmation if the change lowers N or a data centre's replicas, or affects a keyspace that you did not name.
 
 N changes by one replica at a time, in the background, and resumes after a crash. *kv-ring*(1) and *kv-status*(1) show the
@@ -101,7 +100,7 @@ kv-redis also refuses FLUSHDB and FLUSHALL.
 
 # SIZE LIMITS
 
-At the limit of *--bytes-max*, a write that would create a key or lengthen its value is refused (exit 7), and so is a whole
+At the limit of *--bytes-max*, a write that would create a key or lengthen its value is refused (exit 7), and so is a
 transaction with such a write. Nothing is stored. Gets, deletes and other overwrites still work.
 
 Each member enforces its own share of the limit, and USED is the percentage for the fullest. The limit is not exact; "Size limits"
@@ -211,9 +210,7 @@ The other options are:
 	*show* adds _dead\_records_ (an estimate of the deleted and expired records in these partitions that await a purge),
 	_purges\_wait\_for_ (the members that block it), and _limit\_used\_ratio_ (USED as a fraction).
 
-	The plan of *--dry-run* has _epoch_, _change_, _slots\_copied_, _slots\_dropped_, _bytes\_copied_ and _bytes\_dropped_ (null if
-	unknown), _needs\_confirmation_, _warnings_ and _keyspaces_. Each keyspace has _name_, _before_ and _after_, and the last two
-	have _n_, _r_, _w_, _survives\_members_ and _survives\_centre_.
+	With *--dry-run*, print the plan as an object. Its numbers of bytes are null if they are unknown.
 
 ; include endpoint
 
@@ -224,9 +221,6 @@ The other options are:
 ; include help
 
 # EXIT STATUS
-
-*0*
-	The action succeeded.
 
 *1*
 	You did not confirm, or the keyspace of *show*, *empty* or *drop* does not exist.
@@ -245,10 +239,7 @@ The other options are:
 *5*
 	Another change replaced this one during *--wait*.
 
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -88,15 +88,15 @@ These two actions override a safety check, so they print the risk and ask first.
 
 *accept-loss*
 	Accepts a known loss (*kv-consistency*(7), *Known losses*), so that refills end and backups are complete again. It lists the partitions and their
-	keyspaces, merges what their replicas hold, and waits until the result counts as whole. It gives up the keys that no replica has
+	keyspaces, merges what their replicas hold, and waits until the result is treated as intact. It gives up the keys that no replica has
 	or can read. Every member that holds such a replica must run with a confirmed start, or be declared dead.
 
 	Your consent covers only the loss that was shown. If another replica of these partitions loses data meanwhile, or a shown
 	replica's kv-node restarts, the command fails; run it again.
 
 *vouch* _N_
-	Lets the member count and vote without the voters' verdict on its start, even if its kv-gossip's directory was lost. Use it
-	only if a majority of the voters is lost. It is refused if such a majority runs, if the member counts already, or if another
+	Makes the member eligible for quorums and lets it vote without the voters' start check, even if its kv-gossip's directory was lost. Use it
+	only if a majority of the voters is lost. It is refused if such a majority runs, if the member is eligible already, or if another
 	member has a newer cluster map.
 
 	If the member's directory is not the one that it last ran with, strict and cp gets may return old values. An empty one still
@@ -133,9 +133,7 @@ These two actions override a safety check, so they print the risk and ask first.
 	With *add* and *replace*, give the new member no replicas until it is made active.
 
 *--json*
-	Print JSON. *list* prints an array. A plan has _epoch_, _change_, _slots_, _slots\_moved_, _bytes\_moved_ and _seconds_ (null
-	if unknown), _warnings_, and _members_ (each with _member_, _slots_ and _slots\_after_). *accept-loss* prints _partitions_
-	(each with _placement_ and _partition_), and *vouch* prints _member_.
+	Print JSON: an array for *list*, and otherwise an object. A plan's _bytes\_moved_ and _seconds_ are null if they are unknown.
 
 *--svg*
 	With *plan*, draw the ring with each partition's present and next owners, as *kv-ring*(1) does.
@@ -149,9 +147,6 @@ These two actions override a safety check, so they print the risk and ask first.
 ; include help
 
 # EXIT STATUS
-
-*0*
-	The change was made.
 
 *1*
 	You did not confirm the change.
@@ -170,11 +165,10 @@ These two actions override a safety check, so they print the risk and ask first.
 *5*
 	While *remove*, *replace* or *standby* waited, another change undid it.
 
-; include exit-denied
-	With *--if-absent*, it also exits 7 if the member or the coordinators have another cluster key.
+*7*
+	Access was denied. With *--if-absent*, this can mean that the member or the coordinators have another cluster key.
 
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -39,16 +39,7 @@ The first run may lack the sizes of some keyspaces, which are counted only on de
 *0*
 	At least one coordinator answered, or *--describe* printed its list.
 
-*2*
-	Bad usage or settings.
-
-*3*
-	No coordinator answered.
-
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -18,8 +18,8 @@ a majority of the voters can still agree, use *kv-member*(1) instead.
 Stop all daemons of all members, and give each member's kv.toml the endpoints that it is to have. Then take three steps:
 
 *state*
-	Prints one member's endpoints, newest map, votes and record of starts. Run it for each surviving member. It also checks for
-	two seconds whether any member still answers. A missing kv-gossip directory is created.
+	Prints one member's endpoints, newest map, votes and record of starts. Run it for each surviving member. It also checks
+	whether any member still answers. A missing kv-gossip directory is created.
 
 *plan*
 	Makes a recovery from the newest map in the states. It prints what it will do and what may be lost, asks for confirmation,
@@ -88,8 +88,7 @@ All of these but *--help* and *--version* are for *plan*.
 	Do not ask. This is required without a terminal.
 
 *--json*
-	Print the plan as one JSON object: _cluster_ and _epoch_ (of the map that it starts from), _new\_cluster_, and the arrays of
-	text _steps_ and _losses_.
+	Print the plan as one JSON object.
 
 ; include help
 
@@ -110,8 +109,7 @@ All of these but *--help* and *--version* are for *plan*.
 *7*
 	Other users may read the cluster's key file.
 
-*8*
-	A file or stdout cannot be read or written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -11,7 +11,7 @@ kv-repair-now - compare the replicas of partitions now, or reclaim disk space no
 
 # DESCRIPTION
 
-*kv-repair-now* makes *kv-repair*(8) compare and repair the replicas at once, and returns when all are proven equal. Use it before
+*kv-repair-now* makes *kv-repair*(8) compare and repair the replicas at once, and returns when all are verified to be equal. Use it before
 you stop a member for a long time, or after you have restored files.
 
 Clients can keep writing; a replica that lacks such a write is compared again.
@@ -21,12 +21,11 @@ finds those.
 
 # RECLAIMING SPACE
 
-*--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and then has
-each kv-node drop the expired values of its hints, flush its log and compact its tables. It prints each member's disk use before
-and after, which includes at least one log segment of 4 MiB. kv also does this by itself, later (*kv-node*(8), *DISK SPACE*). It
+*--reclaim* frees disk space instead of comparing replicas. It purges all keys that are deleted or expired by now, and has each
+kv-node compact its files. It prints each member's disk use before and after, which is never below 4 MiB. kv also does this by itself, later (*kv-node*(8), *DISK SPACE*). It
 covers all keyspaces, so *--keyspace* and *--partition* are refused.
 
-It works on a full disk, and while clients write. It reads all data twice, and rewrites it on each member where more than 1 % is garbage, so requests may be slower meanwhile.
+It works on a full disk, and while clients write. It reads all data twice and may rewrite it, so requests may be slower meanwhile.
 If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*), says what the rest waits for, and exits 3.
 
 # OPTIONS
@@ -48,16 +47,15 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 	long as the disks need, unless *--timeout* is given. A kv-node that restarts begins again.
 
 *--show*
-	Start nothing, and print how long ago each replica was proven equal to all others. *-* means that it has not been since its
-	kv-repair started. The replicas of a member that does not answer are left out. The columns are MEMBER, PLACEMENT, PARTITION
-	and PROVEN (*kv*(7)).
+	Start nothing, and print how long ago each replica was last verified against all others. *-* means that it has not been since its
+	kv-repair started. The replicas of a member that does not answer are left out. The time is in the fourth column,
+	PROVEN.
 
 *--reclaim*
 	See *RECLAIMING SPACE*.
 
 *--json*
-	Print an object with the number of _copies_, the _seconds_ and, with *--verify*, the number of _damaged_ replicas. With *--show*, print an array with an object for each replica.
-	With *--reclaim*, print an array of objects with _member_, _bytes\_before_ and _bytes\_after_.
+	Print a JSON object, or an array with *--show* and *--reclaim*.
 
 ; include endpoint
 
@@ -76,19 +74,13 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 *1*
 	There is no such member, partition or keyspace, or no other replica to compare with.
 
-*2*
-	Bad usage or settings.
-
 *3*
-	No coordinator has answered, a member with a replica is down, or no further replica was proven equal for a minute. With *--reclaim*, some space could not be reclaimed; stderr says why.
+	No coordinator has answered, a member with a replica is down, or no further replica was verified for a minute. With *--reclaim*, some space could not be reclaimed; stderr says why.
 
 *6*
 	*--verify* has found damage where N is 1, so no other replica can repair it. *kv-member accept-loss* gives up those keys.
 
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -38,15 +38,11 @@ Each row of partitions begins with the number of its first partition. A partitio
 
 # HOW A PARTITION MOVES
 
-```
-   2          2 has the replica
-   2>4        writes go to both, and 4 copies the data
-   2>4        4 is in sync, and is read in place of 2
-   4          2 drops its replica
-```
+While a replica moves, writes go to both members. The new one copies the data, and is read in place of the old one once it is in sync.
+The old one then drops its replica. _/usr/share/doc/kv/sizing.md_ estimates how long that takes.
 
-*kv-repair*(8) carries out these steps, and _/usr/share/doc/kv/sizing.md_ estimates their time. No move begins towards a full disk. A move waits while its old or new
-owner is down, or a kv-repair that must fill the replica or deliver hints for it. It also waits while the new owner repairs damaged
+No move begins towards a full disk. A move waits while its old or new owner is down, and while a kv-repair is down that
+must fill the replica or deliver hints for it. It also waits while the new owner repairs damaged
 data. A move to another data centre waits until all replicas of its partition are running and in sync, and so does each step that
 lowers N. Such a step needs the kv-node and the kv-repair of every owner that is not declared dead.
 
@@ -70,19 +66,7 @@ lowers N. Such a step needs the kv-node and the kv-repair of every owner that is
 
 # EXIT STATUS
 
-*0*
-	The ring was printed.
-
-*2*
-	The usage or a setting is wrong.
-
-*3*
-	No coordinator answered.
-
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -37,16 +37,13 @@ the recipe "Scale with the load".
 *Disk usage*
 	The fullest active member's data, as a percentage of that data plus the free space on its disk.
 
-The real load can be higher, so the cluster does not shrink if any of these happened during the window:
-
-- An active member's kv-coordinator or kv-node did not report its load, or a coordinator restarted.
-- A request was refused as busy, or over 1 % of a sample's requests failed.
-- A coordinator with fewer than 64 requests exceeded *--latency*.
+The cluster does not shrink if the real load may have been higher during the window, because a member's report was missing, requests
+were refused or failed, or a coordinator with few requests exceeded *--latency*.
 
 ## Which member leaves
 
 Members that this run of kv-scale has activated or ordered leave first. Within each group, the member whose kv-node served the
-fewest reads and writes during the window leaves. Among rates within a tenth of each other, the highest member number leaves.
+fewest reads and writes during the window leaves. Among similar rates, the highest member number leaves.
 
 A member is skipped if the others could not hold all replicas, or only in fewer data centres or racks. With a _remove_ hook, a
 member whose _host_ label is this host's name (*uname -n*) is skipped, too.
@@ -140,8 +137,7 @@ If the member still runs, it is an ordinary standby.
 	is set, or else _/var/lib/kv-scale_. If the default is not writable, kv-scale warns, and keeps the state in memory.
 
 *--json*
-	Print a JSON object for each sample, with _seconds_, _rate_, _members_, _standbys_, _latency\_ms_, _disk\_percent_, _decision_
-	and _reason_.
+	Print a JSON object for each sample.
 
 ; include endpoint
 
@@ -162,7 +158,7 @@ _/etc/kv/scale.d_
 	The hooks.
 
 _/var/lib/kv-scale_
-	The state: _ID.orders_ and _ID.removals_, where _ID_ is the cluster's id. They exist only while something is open.
+	The open orders and removals.
 
 # EXIT STATUS
 
@@ -179,6 +175,8 @@ Without *--once* or *--replay*, kv-scale runs until it is stopped. It reports fa
 
 *8*
 	stdout cannot be written, or _FILE_ cannot be read. With *--once*, a hook failed, or the state could not be read or written.
+
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -13,14 +13,13 @@ kv-status - show every member's state, and where members disagree
 *kv-status* asks all members how they see the cluster, and for the state of their daemons. A member that does not answer within
 two seconds still gets a row.
 
-The verdict comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many
+A summary of the cluster's health comes first, on stderr. It says whether reads and writes succeed with each keyspace's R and W, or in how many
 partitions they fail, and whether the cluster is overloaded. It does not count dead members or, for strict and cp keyspaces,
 members whose start is unconfirmed. Requests that a disputed time prevents (*kv-consistency*(7)) count as failing.
 
 Each data centre in which a coordinator answers is judged by itself, for the clients that use its coordinators. With
-_local-quorum_, for example, requests can fail in one data centre and succeed in another, and the verdict then names both. If a
-data centre's coordinators reach different members, the best of those in your settings counts. If your settings name none of
-them, the best of all counts. A data centre without a coordinator is judged only for the keyspaces that no other one serves.
+_local-quorum_, for example, requests can fail in one data centre and succeed in another, and the summary then names both. A data
+centre is judged by its best coordinator, among those in your settings if they name any.
 
 If there is something to do, the advice follows _next:_. It is a command, or the name of a recipe in
 _/usr/share/doc/kv/troubleshooting.md_. Follow it, and repeat *kv-status* until no advice is left. Where the step depends on
@@ -54,7 +53,7 @@ follows, with *-* for what it has not reported. The columns keep their names and
 |  HINTS
 :  The number of records that it keeps for members that missed them.
 |  OWED
-:  The number of repairs that it owes because a write did not reach every replica.
+:  The number of its repairs that are pending because a write did not reach every replica.
 |  REFILLING
 :  The number of partitions whose lost data it is still fetching.
 |  PROVEN
@@ -72,8 +71,8 @@ A _purge:_ line says what the purge of deleted or expired keys waits for (*kv-co
 
 # FINDINGS
 
-Each problem is reported once, as a *finding*. Findings follow the table, in the order in which to cure them. The first line has
-the evidence and a code, and the second the cure:
+Each problem is reported once, as a *finding*. Findings follow the table, in the order in which to fix them. The first line has
+the evidence and a code, and the second the fix:
 
 ```
 trouble: moves of partitions are paused [moves-paused]
@@ -98,65 +97,29 @@ _degraded_. The last two are _degraded_ troubles while they wait for a full disk
 A cluster is healthy only if every partition has N intact replicas on running members. Otherwise, unless another finding explains it,
 the finding is _replicas-missing_. A planned move or a rising N leaves no replica missing.
 
-These
-findings have thresholds or rules that their evidence does not show:
-
-_setting-differs_
-	The kv-nodes and kv-coordinators do not all run with the same _value\_bytes\_max_, which is the only setting that must agree.
-	*kv-config --member* shows a member's settings.
-
-_clock-wrong_
-	A clock differs from the median of all clocks by more than a second.
-
-_overload_
-	In three of the last five seconds, a coordinator has served requests while others were refused or queued for 250 ms or more.
-	The evidence names the client with the largest load; see *kv-top*(1).
-
-_member-slow_
-	A kv-node takes at least 20 ms to answer, and ten times the median of the other members of its data centre, as the same
-	coordinators measure them. Long answers weigh more, so a member that keeps pausing is named. Distance, an even overload and a
-	single pause do not count. The rule needs 50 answers, and must hold for three quarters of a span of at least three seconds,
-	within the last eight.
-
-	A member is also slow if reads have avoided it alone for ten seconds, because under its share of them it takes at least 5 ms,
-	and ten times that median.
-
-_log-stuck_
-	A daemon has been unable to write its log for five seconds.
-
-_link-broken_, _seeds-silent_
-	A member has not answered ten direct probes of another, or its seeds have not answered for ten seconds (*kv-gossip*(8)).
+_setting-differs_ concerns only _value\_bytes\_max_, which is the only setting on which the members must agree.
 
 # OPTIONS
 
 *--json*
-	Print one JSON object with _cluster_, _epoch_, _partitions_, _verdict_, _findings_, _voters_, _members_, _proofs_, and the
-	arrays of text _disagreements_, _purge\_waits_ and _troubles_. _proofs_ has _placement_, _partition_ and
-	_seconds\_since\_proven\_equal_ for each partition with several replicas.
+	Print one JSON object. These fields need an explanation:
 
-	The _verdict_ has _partitions_, _next_, and _overloaded_ if that is true. Its _reads\_fail_ and _writes\_fail_ count the
-	partitions that fail in any data centre, and _keyspaces_ names the affected ones unless all are. _some\_cp\_reads\_fail_ is
-	present if cp keys that a full disk has missed cannot be read. The array _data\_centres_ has those four fields for each _dc_.
-
-	Each of the _findings_ has a _code_, a _severity_, the _members_ and the _dc_ that it concerns, its _evidence_, its _cure_, its
-	advice in _next_, and the heading of its _recipe_. _members_, _dc_ and _next_ may be empty. If _trouble_ is true, its text is
-	also among the _troubles_. A daemon that is down need not be among those, so monitor with *--check*.
-
-	_release_ is the release that all members have been seen to run, as text with its major and minor number. Each member that was
-	heard has its own _release_, and _too\_old_ if the others ignore it for that.
-
-	A member also has _reclaimable\_bytes_, _hints\_unreadable_, _trees\_building_ (partitions that cannot be compared yet) and
-	_trees\_unreadable_ (those with damaged blocks). _answer\_us_ and _sync\_us_ are the mean times of its kv-node's answers and
-	log syncs in the last five to ten seconds, in microseconds, or null.
-
-	Its _storage_ has the metrics _kv\_node\_storage\_\*_ that _/usr/share/doc/kv/metrics.md_ describes, as nested objects:
-	_memory.used_ is _kv\_node\_storage\_memory\_used_. Its field _refusing_ says why the kv-node refuses writes, or is empty.
+	- _verdict_ has the health summary. Its _reads\_fail_ and _writes\_fail_ count the partitions that fail in any data centre, and
+	  _keyspaces_ names the affected ones unless all are. _overloaded_ is present only if it is true, and _some\_cp\_reads\_fail_ only if
+	  cp keys that a full disk has missed cannot be read. _data\_centres_ has the failures of each _dc_.
+	- In each of the _findings_, _members_, _dc_ and _next_ may be empty. If _trouble_ is true, its text is also among the _troubles_.
+	  A daemon that is down need not be among those, so monitor with *--check*.
+	- _release_ is the release that all members have been seen to run. A member has _too\_old_ if the others ignore it for its own
+	  release.
+	- A member's _answer\_us_ and _sync\_us_ are the recent mean times of its kv-node's answers and log syncs, or null.
+	- A member's _storage_ has the metrics _kv\_node\_storage\_\*_ of _/usr/share/doc/kv/metrics.md_, as nested objects. Its field
+	  _refusing_ says why the kv-node refuses writes, or is empty.
 
 *--check*
-	Print one line for monitoring, with the first trouble, the members and daemons that do not answer, and the verdict. It begins
+	Print one line for monitoring, with the first trouble, the members and daemons that do not answer, and the health summary. It begins
 	with _healthy:_, _degraded:_ or _failing:_. The cluster is failing if reads or writes fail for any data centre, or if no
-	coordinator answers. It is degraded if there is any other finding but a notice. Hints and owed repairs count only once a member
-	has had some for 15 seconds, or if a kv-node has started in that time; use *kv-wait --settled* to be sure that none are left.
+	coordinator answers. It is degraded if there is any other finding but a notice. Short-lived hints and pending repairs do not count, so
+	use *kv-wait --settled* to be sure that none are left.
 	This option cannot be combined with *--json*.
 
 ; include endpoint
@@ -175,16 +138,10 @@ _link-broken_, _seeds-silent_
 *1*
 	With *--check*: the cluster is degraded.
 
-*2*
-	Bad usage or settings.
-
 *3*
-	No coordinator answered. With *--check* also: some reads or writes fail.
+	No coordinator answered, or *--check* found that some reads or writes fail.
 
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 

@@ -45,22 +45,19 @@ A client with the role _monitor_ sees no keys: *--keys* has no rows, and *--slow
 |  MEMBER
 :  The member that coordinated the slow request.
 
-Each coordinator samples 128 requests a second, so a key appears only if it has about half a percent of that coordinator's
-requests. A request is slow from 100 ms on. A coordinator keeps the last 64, and at most ten a second for each client and keyspace.
+Keys are sampled, so a key appears only if it has about half a percent of a coordinator's requests. A request is slow from 100 ms on,
+and only a sample of the latest slow requests is kept.
 
 # OPTIONS
 
 *--clients*
-	Show a row for each client, the largest load first. The JSON fields are _client_, _load_ (0 to 1), and _requests_,
-	_bytes\_in_, _bytes\_out_, _delayed_ and _refused_, each with the suffix _\_per\_second_.
+	Show a row for each client, the largest load first.
 
 *--keys*
-	Show up to 20 keys with the largest load. The JSON fields are _client_, _kind_, _keyspace_, _key_, _load_,
-	_requests\_per\_second_ and _bytes\_per\_second_.
+	Show up to 20 keys with the largest load.
 
 *--slow*
-	Show about 20 slow requests, the newest first. The JSON fields are _client_, _kind_, _keyspace_, _key_, _member_, _answer_,
-	_age\_us_, _took\_us_, _client\_queue\_us_, _coordinator\_queue\_us_, _replica_ and _waited\_for_.
+	Show about 20 slow requests, the newest first.
 
 *--interval* _DURATION_
 	The time between two updates. Default: 2s. It must be above 0 with *--clients*, *--keys* and *--slow*.
@@ -69,10 +66,9 @@ requests. A request is slow from 100 ms on. A coordinator keeps the last 64, and
 	Exit after _N_ updates.
 
 *--json*
-	Print a JSON array for each update, with an object for each row. The times are in microseconds: _answer\_us_, _sync\_us_,
-	_get\_us\_p50_, _get\_us\_p99_, _put\_us\_p50_ and _put\_us\_p99_. _gets\_measured_ and _puts\_measured_ count the requests
-	of the last interval. If there were none, the latencies are those of the coordinator's latest requests, however old, or null
-	until it has served 16 of that kind.
+	Print a JSON array for each update, with an object for each row. Times are in microseconds, and _load_ is from 0 to 1.
+	_gets\_measured_ and _puts\_measured_ count the requests of the last interval. If there were none, the latencies are those of the
+	coordinator's latest requests, however old, or null if it has served too few.
 
 ; include endpoint
 
@@ -84,19 +80,7 @@ requests. A request is slow from 100 ms on. A coordinator keeps the last 64, and
 
 # EXIT STATUS
 
-*0*
-	_N_ updates were printed.
-
-*2*
-	Bad usage or settings.
-
-*3*
-	No coordinator answered.
-
-; include exit-denied
-
-*8*
-	stdout cannot be written.
+The codes are as in *kv*(7).
 
 # EXAMPLES
 

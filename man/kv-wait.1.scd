@@ -31,7 +31,7 @@ The cluster is *settled* when it is ready, and:
 
 - no replica is moving or due to move, no N is changing or due to rise, no change of quorums is pending, and no member is leaving;
 - every voter that lost its disk votes again;
-- no member holds hints, owes repairs or is refilling;
+- no member has hints, pending repairs or refills;
 - every Merkle tree is built, and all replicas are equal;
 - no transaction from before the wait has left an intent. A restarted kv-node first searches its data for those.
 
@@ -43,9 +43,8 @@ The cluster is *idle* when it is settled, and no flush, compaction, purge, remov
 running or due. Work that only waits for its timer counts as due, so *--idle* may follow writes or deletes at once. The data files
 then stay as they are until the next write, expiry or daily sweep. A cluster that clients write to does not become idle.
 
-*--idle* waits for work, but causes none. A memtable that is too small to be worth a flush stays in the log, and a few deleted records stay until the
-daily sweep (*kv-node*(8), *kv-consistency*(7)). A kv-node that was restarted is idle only after it has swept its partitions, which takes
-30 seconds, and one more for each thousand records. For tests, see *timer_speedup* in *kv.toml*(5).
+*--idle* waits for work, but causes none. So a few deleted records may stay until the daily sweep. A kv-node that was restarted
+is idle only after 30 seconds, and one more for each thousand records. For tests, see *timer_speedup* in *kv.toml*(5).
 
 A cluster does not settle while *kv-status*(1) has one of these findings: _log-failed_, _votes-not-stored_, _voters-lost_,
 _seeds-silent_, _time-disputed_, _release-too-old_ or _data-lost_. For the last, see *Known losses* in *kv-consistency*(7).
@@ -60,7 +59,7 @@ first, repeats it every ten seconds, and keeps waiting. Members whose settings d
 
 *--member* _N_
 	Ask only about this member, as a readiness probe must. It is ready when it is in the cluster, its four daemons serve, and the voters have confirmed its
-	start. With *--settled* it must also have no hints, owed repairs or refills, and with *--idle* no background work.
+	start. With *--settled* it must also have no hints, pending repairs or refills, and with *--idle* no background work.
 
 	Once after each start, it must also be reached by the members that it reaches, whose DNS caches may have its old address. Members
 	that reach no majority do not count. Later failures of others never make it unready.
@@ -70,7 +69,7 @@ first, repeats it every ten seconds, and keeps waiting. Members whose settings d
 	if the settings are that member's, its directory is on this host, its coordinator is among the endpoints, and *--endpoint* is not given.
 
 *--json*
-	Print one JSON object, also after a timeout, with _reached_, _seconds_ and _missing_.
+	Print one JSON object, also after a timeout.
 
 ; include endpoint
 
@@ -89,13 +88,7 @@ first, repeats it every ten seconds, and keeps waiting. Members whose settings d
 *1*
 	The timeout ended first, or no coordinator answered.
 
-*2*
-	Bad usage or settings.
-
-; include exit-denied
-
-*8*
-	The settings file cannot be read, or stdout cannot be written.
+The other codes are as in *kv*(7).
 
 # EXAMPLES
 
