@@ -9,6 +9,12 @@
 
 namespace kv {
 
+/// Returns true if the errno value reports damage. ext4 and XFS return the last two for a wrong
+/// checksum and for a corrupt structure.
+constexpr bool is_bad_medium(int code) {
+  return code == EIO || code == EBADMSG || code == EUCLEAN;
+}
+
 /// The Error for errno value `code` of `action` on `path`.
 inline Error posix_error(const std::string& path, const char* action, int code) {
   ErrorKind kind = ErrorKind::io;
@@ -17,7 +23,8 @@ inline Error posix_error(const std::string& path, const char* action, int code) 
   if (code == EMFILE || code == ENFILE) kind = ErrorKind::busy;
   if (code == ENOENT) kind = ErrorKind::not_found;
   // generic_category().message() is the thread-safe way to strerror's text.
-  return Error{kind, path + ": " + action + ": " + std::generic_category().message(code)};
+  return Error{kind, path + ": " + action + ": " + std::generic_category().message(code),
+               is_bad_medium(code) ? ErrorCode::bad_medium : ErrorCode::none};
 }
 
 /// Repeats `call` while a signal interrupts it; returns its last result.

@@ -57,10 +57,8 @@ Result<size_t> PosixFile::read_cached_at(uint64_t offset, std::span<char> into) 
   const ssize_t got = uninterrupted([&] {
     return ::preadv2(descriptor_.get(), &whole, 1, static_cast<off_t>(offset), RWF_NOWAIT);
   });
-  if (got >= 0) return static_cast<size_t>(got);
-  // Not in memory; or a file system that cannot tell.
-  if (errno == EAGAIN || errno == EOPNOTSUPP || errno == ENOSYS) return size_t{0};
-  return fail(posix_error(path_, "read", errno));
+  // After any failure, an ordinary read finds out whether the file is at fault.
+  return static_cast<size_t>(std::max<ssize_t>(got, 0));
 }
 
 Status PosixFile::write_at(uint64_t offset, BytesView bytes) {

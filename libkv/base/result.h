@@ -42,6 +42,7 @@ enum class ErrorCode {
   size_limit,     ///< The write would exceed its keyspace's `bytes_max`.
   missing_key,    ///< A JSON record has no key.
   old_release,    ///< A member may run a release that would misread the next cluster map.
+  bad_medium,     ///< The device or its file system reports damage at that place of a file.
 };
 
 struct Error {

@@ -26,12 +26,6 @@ struct Slot {
   size_t before = 0;  // So many bytes of the buffer lie before the wanted ones.
 };
 
-/// What the device says of the file. Anything else may be the ring's, or of this moment: a thread
-/// will read then, and tell its own error.
-bool is_of_the_file(int code) {
-  return code == EIO;
-}
-
 /// What may keep the kernel from taking requests now, and not the next time.
 bool is_of_this_moment(int code) {
   return code == EAGAIN || code == EBUSY || code == EINTR || code == ENOMEM;
@@ -134,7 +128,8 @@ class UringReadRing final : public ReadRing {
     slots_[number] = Slot();
     free_.push_back(number);
     FileRead& read = *slot.read;
-    if (result < 0 && is_of_the_file(-result)) {
+    // Any other error may be the ring's. A thread then reads the block, and reports its own error.
+    if (result < 0 && is_bad_medium(-result)) {
       read.bytes = fail(posix_error(std::string(read.file->raw()->path), "read", -result));
     } else if (static_cast<size_t>(std::max(result, 0)) > slot.before) {
       const BytesView whole(slot.buffer.get(), static_cast<size_t>(result));

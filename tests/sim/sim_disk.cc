@@ -78,7 +78,7 @@ Status SimDisk::admit(FaultKind kind, bool needs_space, const std::string& path)
   if (!fault) return {};
   if (*fault == FaultKind::no_space)
     return fail(ErrorKind::no_space, path + ": No space left on device (injected)");
-  return fail(ErrorKind::io, path + ": Input/output error (injected)");
+  return fail(ErrorKind::io, path + ": Input/output error (injected)", ErrorCode::bad_medium);
 }
 
 Status SimDisk::change(DiskOperation operation) {

@@ -11,11 +11,13 @@
 
 namespace kv {
 
-std::vector<uint64_t> read_around(File& file, std::span<char> bytes) {
+Result<std::vector<uint64_t>> read_around(File& file, std::span<char> bytes) {
   std::vector<uint64_t> bad;
   for (size_t offset = 0; offset < bytes.size(); offset += kLogPieceBytes) {
     const auto piece = bytes.subspan(offset, std::min(kLogPieceBytes, bytes.size() - offset));
-    if (file.read_at(offset, piece)) continue;
+    const Result<size_t> read = file.read_at(offset, piece);
+    if (read) continue;
+    if (read.error().code != ErrorCode::bad_medium) return fail(read.error());
     std::fill(piece.begin(), piece.end(), '\0');
     bad.push_back(offset);
   }
@@ -154,7 +156,7 @@ class LogRecoverer {
       segment_.bytes.resize(*read);
       return {};
     }
-    bad_ = read_around(file, segment_.bytes);
+    KV_ASSIGN(bad_, read_around(file, segment_.bytes));
     if (bad_.empty()) return {};
     if (bad_.size() * kLogPieceBytes >= file_bytes) return fail(read.error());
     unreadable_.push_back({path, bad_.front(), "cannot be read: " + read.error().what, {}});

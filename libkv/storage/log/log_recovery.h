@@ -22,7 +22,8 @@ namespace kv {
 
 /// Reads the beginning of a file piece by piece. What the disk does not give is zeros, and told:
 /// where the pieces begin.
-std::vector<uint64_t> read_around(File& file, std::span<char> bytes);
+/// Errors: io (a read has failed for another reason than a bad sector).
+Result<std::vector<uint64_t>> read_around(File& file, std::span<char> bytes);
 
 /// A segment that recovery found; `last` is its last sequence.
 struct OldLogSegment {

@@ -145,22 +145,22 @@ class LogSurveyor {
     read->bytes.resize(static_cast<size_t>(
         cut == nullptr ? segment.file_bytes : std::min(segment.file_bytes, cut->end_offset)));
     const auto bytes = file->read_at(0, read->bytes);
-    if (!bytes && bytes.error().kind != ErrorKind::io) return fail(bytes.error());
-    if (bytes)
-      read->bytes.resize(*bytes);
-    else
-      read_around_bad_sectors(*file, bytes.error(), read);
+    if (!bytes && bytes.error().code != ErrorCode::bad_medium) return fail(bytes.error());
+    if (!bytes) return read_around_bad_sectors(*file, bytes.error(), read);
+    read->bytes.resize(*bytes);
     return {};
   }
   /// As recovery does. Pieces that follow each other are told together.
-  void read_around_bad_sectors(File& file, const Error& error, ReadSegment* read) {
+  Status read_around_bad_sectors(File& file, const Error& error, ReadSegment* read) {
     SurveyedSegment& segment = read->told;
     std::optional<uint64_t> behind;
-    for (const uint64_t offset : read->unreadable = read_around(file, read->bytes)) {
+    KV_ASSIGN(read->unreadable, read_around(file, read->bytes));
+    for (const uint64_t offset : read->unreadable) {
       if (offset != behind)
         tell(segment, offset, "cannot be read: " + without_path(segment.path, error));
       behind = offset + kLogPieceBytes;
     }
+    return {};
   }
 
   void scan(const std::optional<LogSegmentHeader>& own, ReadSegment* read) {

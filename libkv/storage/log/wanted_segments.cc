@@ -13,6 +13,7 @@ Result<Sequence> first_sequence_of(FileSystem& files, const LogSegmentFile& segm
   std::string head(static_cast<size_t>(log_record_bytes(encode_segment_header({}).size())), '\0');
   auto read = file->read_at(0, head);
   if (!read) read = file->read_at(0, head);
+  if (!read && read.error().code != ErrorCode::bad_medium) return fail(read.error());
   if (!read) return Sequence{0};
   head.resize(*read);
   const ParsedRecord parsed = parse_record(head, 0, log_salt(secret, segment.number));

@@ -114,7 +114,8 @@ Error located(const std::string& path, BlockHandle handle, const Error& error) {
 }  // namespace
 
 Error unreadable(const std::string& path, uint64_t offset, const Error& error) {
-  return located(path, offset, {ErrorKind::corrupt, without_path(path, error)});
+  const ErrorKind kind = error.code == ErrorCode::bad_medium ? ErrorKind::corrupt : ErrorKind::io;
+  return located(path, offset, {kind, without_path(path, error)});
 }
 
 Result<BlockBytes> open_read_block(BytesView stored, const std::string& path, BlockHandle handle,

@@ -51,11 +51,11 @@ uint64_t make_stored_block(std::string* block, Compression wanted, uint64_t salt
 /// The block behind `stored` (payload and trailer). Errors: corrupt, format (unknown compression).
 Result<BlockBytes> open_stored_block(BytesView stored, uint64_t salt, uint64_t offset);
 
-/// What a file that is open does not give: a bad sector is damage of its place, as a bad checksum
-/// is, and is told as such (ErrorKind::corrupt).
+/// Returns the error for a failed read: corrupt for a bad sector, as for a wrong checksum, and io
+/// for any other cause, which says nothing about the data.
 Error unreadable(const std::string& path, uint64_t offset, const Error& error);
 
-/// Reads and verifies a block; errors name `path` and the offset. corrupt, format.
+/// Reads and verifies a block; errors name `path` and the offset. corrupt, format, io.
 Result<BlockBytes> read_stored_block(File& file, const std::string& path, BlockHandle handle,
                                      uint64_t salt, BlockHome home = BlockHome::pool);
 /// Of a payload. What is larger takes too long to unpack for a thread that others wait for; and it

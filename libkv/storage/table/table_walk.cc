@@ -89,7 +89,7 @@ class TableWalker {
                                                 const std::string& name) {
     std::string bytes(static_cast<size_t>(wanted), '\0');
     const auto read = file_->read_at(offset, bytes);
-    if (!read && read.error().kind != ErrorKind::io) return fail(read.error());
+    if (!read && read.error().code != ErrorCode::bad_medium) return fail(read.error());
     if (!read) {
       tell(offset, name + "it cannot be read: " + without_path(path_, read.error()));
       return std::optional<std::string>();

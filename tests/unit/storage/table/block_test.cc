@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/base/byte_coding.h"
+#include "libkv/base/posix_error.h"
 #include "libkv/base/random.h"
 #include "libkv/storage/table/block_builder.h"
 #include "libkv/storage/table/bloom_filter.h"
@@ -244,6 +245,14 @@ TEST(BloomFilterTest, UnknownBytesMayContainAnything) {
   EXPECT_TRUE(bloom_may_contain("\x02\x06\x00\x00\x01\x00\x00\x00", hash));
   EXPECT_TRUE(bloom_may_contain(std::string("\x01\x06\0\0\xff\xff\xff\xff", 8), hash));
   EXPECT_FALSE(bloom_may_contain(BloomFilterBuilder(10).finish(), hash));
+}
+
+TEST(StoredBlock, OnlyErrorsOfTheMediumAreDamage) {
+  const auto kind_of = [](int code) {
+    return unreadable("t", 0, posix_error("t", "read", code)).kind;
+  };
+  for (const int code : {EIO, EBADMSG, EUCLEAN}) EXPECT_EQ(kind_of(code), ErrorKind::corrupt);
+  for (const int code : {EPERM, ENOMEM, EINVAL, ESTALE}) EXPECT_EQ(kind_of(code), ErrorKind::io);
 }
 
 }  // namespace
