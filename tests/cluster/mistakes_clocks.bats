@@ -115,15 +115,18 @@ set_clock() {
   KV_ENDPOINT=$(coordinator 1)
   export KV_ENDPOINT
   await 60 has_trouble 'the time is disputed at member 1,'
-  await 30 assert_gets default 8 value --r 1
+  await 30 await_reason 3 'time, which is disputed' kv-get --timeout 1s --r 1 k001
   kv-cluster start 2
   await 60 has_trouble 'the time is disputed at members 1 and 2'
   await 30 kv-put --keyspace cp lasting value
   assert_equal "$(kv-get --keyspace cp lasting)" value
   kv-put --keyspace default lasting value
   kv-del --keyspace default lasting
-  assert_holds default 8 value
-  assert_holds cp 8 value --prefix k
+  # By member 1's own clock, the values have expired.
+  await_reason 3 'time, which is disputed' kv-scan --timeout 1s
+  assert_gets default 8 value --endpoint "$(coordinator 2)"
+  assert_holds default 8 value --endpoint "$(coordinator 2)"
+  assert_holds cp 8 value --prefix k --endpoint "$(coordinator 2)"
   await_reason 3 'time, which is disputed' kv-get --keyspace cp --timeout 1s k001
   await_reason 3 'time, which is disputed' kv-put --keyspace cp --timeout 1s --if-absent k001 other
   await_reason 3 'time, which is disputed' kv-put --timeout 1s --ttl 1h brief value
@@ -133,6 +136,7 @@ set_clock() {
 
   kv-cluster start 3
   kv-wait --settled
+  assert_gets default 8 value
   assert_gets cp 8 value
   kv-put --ttl 1h brief value
   assert_equal "$(kv-get --endpoint "$(coordinator 3)" brief)" value

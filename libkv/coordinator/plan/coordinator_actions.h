@@ -35,6 +35,13 @@ struct Moment {
   WallTime best_guess() const { return disputed.value_or(wall); }
   /// Returns the latest time that it may be: a value that expires by then may have expired.
   WallTime latest() const { return disputed ? WallTime::max() : wall; }
+  /// Returns true if the time is disputed, and a value of the record has expired by the host's
+  /// clock. A read can then neither return that value nor hide it.
+  bool doubts_expiry_in(const Record& record) const {
+    return disputed && std::ranges::any_of(record.siblings, [this](const Sibling& sibling) {
+             return !sibling.tombstone && sibling.is_dead(*disputed);
+           });
+  }
 };
 
 /// The reason that a coordinator gives when it refuses a request that needs the time.

@@ -88,7 +88,7 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   Entry& get = entries_[index];
   const bool is_awaited = reader < readers_.size() && (get.answered >> reader & 1) == 0;
   if (!is_awaited || at.now >= deadline_of(get.request.time_left, terms_.begun.now) ||
-      !agrees(get, reader, done, at.latest()) ||
+      !agrees(get, reader, done, at.latest()) || at.doubts_expiry_in(done.record) ||
       (is_linearizable_ && has_expired(get.record, at.latest()) && !KV_PLANTED(read_expired)))
     return false;
   // Linearizable keys are durable nearly always, and the choice of readers needs these times.

@@ -569,6 +569,7 @@ void GetMachine::merge_answers() {
 }
 
 void GetMachine::reply_record(const Step& step) {
+  if (step.at.doubts_expiry_in(*merged_)) return fail(Answer::unavailable, kTimeIsDisputed, step);
   msg::GetDone done;
   done.id = request_.id;
   done.replicas = static_cast<uint8_t>(counted());

@@ -84,6 +84,21 @@ class GetMachineTest : public ::testing::Test {
   std::unique_ptr<GetMachine> machine_;
 };
 
+TEST_F(GetMachineTest, InADisputeAValueThatHasExpiredByTheOwnClockIsUnavailable) {
+  Record record = record_of(1);
+  record.siblings[0].expiry = WallTime() + 2h;
+  for (const Duration clock : {1h, 3h}) {
+    at_.disputed = WallTime() + std::chrono::duration_cast<std::chrono::seconds>(clock);
+    machine_ =
+        std::make_unique<GetMachine>(GetSettings(), get_, ring_.plan(routing_, at_.now), 1U << 16);
+    machine_->start(at_, &next());
+    for (const msg::Read& read : sent<msg::Read>()) answer(read, record);
+    ASSERT_TRUE(actions_.reply);
+    EXPECT_EQ(std::get<msg::GetDone>(*actions_.reply).answer,
+              clock == 1h ? Answer::ok : Answer::unavailable);
+  }
+}
+
 // Else a strict get would show a value that a single replica holds, and the next one might miss it.
 TEST_F(GetMachineTest, AReplicaThatRefusedItsRepairDoesNotCount) {
   for (const msg::Read& read : sent<msg::Read>())
