@@ -105,8 +105,9 @@ std::vector<kv::ActionHelp> member_actions() {
       {"accept-loss",
        "",
        "Give up the data that no replica has",
-       "Strict and cp requests fail in partitions that may have lost data, until you accept that. "
-       "The\ncommand lists what is at risk, and asks. Use it only if kv-status advises it.",
+       "While a partition may have lost data, the cluster is not healthy, no backup is complete, "
+       "and\nstrict and cp requests fail there. The command lists what is at risk, and asks. Use "
+       "it only if\nkv-status advises it.",
        {"--yes", "--dry-run"},
        {{"kv-member plan accept-loss", "only list the partitions"}}},
       {"vouch",

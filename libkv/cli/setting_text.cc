@@ -12,13 +12,6 @@ namespace {
 constexpr std::string_view kIpc = "ipc://";
 constexpr std::string_view kTcp = "tcp://";
 
-bool is_label_text(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
-           c == '-' || c == '.';
-  });
-}
-
 Status check_ipc_path(std::string_view path) {
   if (path.empty() || path.front() != '/') {
     return fail(ErrorKind::invalid, "an ipc endpoint needs an absolute path: ipc:///run/kv/node");
@@ -68,6 +61,13 @@ Status check_endpoint(std::string_view text) {
   if (text.starts_with(kIpc)) return check_ipc_path(text.substr(kIpc.size()));
   if (text.starts_with(kTcp)) return check_tcp_address(text.substr(kTcp.size()));
   return fail(ErrorKind::invalid, "an endpoint begins with ipc:// or tcp://");
+}
+
+bool is_label_text(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
+           c == '-' || c == '.';
+  });
 }
 
 Result<std::map<std::string, std::string>> parse_labels(std::string_view text) {

@@ -20,7 +20,10 @@ Status check_choice(std::string_view text, const std::vector<std::string>& choic
 /// `tcp://host:port` with a port of 1…65535.
 Status check_endpoint(std::string_view text);
 
-/// `dc=dc1,rack=r1`. Names and values are letters, digits, `_`, `-` and `.`.
+/// Returns true if `text` is not empty, and has only letters, digits, `_`, `-` and `.`.
+bool is_label_text(std::string_view text);
+
+/// `dc=dc1,rack=r1`. Names and values must pass is_label_text().
 Result<std::map<std::string, std::string>> parse_labels(std::string_view text);
 
 }  // namespace kv

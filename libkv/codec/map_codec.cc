@@ -9,7 +9,7 @@ namespace kv {
 
 namespace {
 
-constexpr uint64_t kMapFormatOfRelease7 = 5;
+constexpr uint64_t kMapFormatOfRelease7 = 5, kMapFormatOfRelease8 = 6;
 constexpr size_t kMapFields = 9;  ///< In the first release.
 constexpr size_t kClientFields = 4;
 constexpr size_t kMemberFields = 8;
@@ -20,6 +20,7 @@ constexpr size_t kKeyspaceFields = 9;  ///< And two more for quorums by data cen
 constexpr size_t kQuorumFields = 2;
 constexpr size_t kTargetFields = 2;  ///< Follow those while N rises.
 constexpr size_t kGroupFields = 2;   ///< Follow those with key groups.
+constexpr size_t kPendingFields = 4;
 constexpr size_t kCountNumbers = 2;
 constexpr size_t kMoveNumbers = 3;
 constexpr size_t kClusterIdBytes = 16;
@@ -30,6 +31,7 @@ constexpr uint64_t kProtectedFlag = 8;
 constexpr uint64_t kIntentsFlag = 16;
 constexpr uint64_t kTransactionsEndFlag = 32;
 constexpr uint64_t kLargeIntentsFlag = 64;
+constexpr uint64_t kLossFlag = 128;
 constexpr uint64_t kTransactionFlags = kIntentsFlag | kLargeIntentsFlag;
 constexpr Release kUnrecordedRelease = 6;
 constexpr uint64_t kMemberMax = UINT16_MAX;
@@ -189,18 +191,27 @@ std::vector<DataCentreCount> decode_counts(MsgpackReader& reader) {
 }
 
 void encode_placement(const Placement& placement, MsgpackWriter& writer) {
-  const bool rises = placement.target_n != 0;
-  const bool has_target_counts = rises && !placement.target_counts.empty();
-  writer.array(kPlacementFields + (placement.grows || rises ? 1 : 0) + (rises ? 1 : 0) +
-               (has_target_counts ? 1 : 0));
+  // Later fields are there as far as one of them says something.
+  const size_t later = !placement.losses.empty()                ? 5
+                       : placement.n_origin != NOrigin::unknown ? 4
+                       : !placement.target_counts.empty()       ? 3
+                       : placement.target_n != 0                ? 2
+                                                                : size_t{placement.grows};
+  writer.array(kPlacementFields + later);
   writer.unsigned_integer(placement.id);
   writer.unsigned_integer(placement.n);
   encode_counts(placement.counts, writer);
   writer.array(placement.table.size());
   for (const PartitionRow& row : placement.table) encode_row(row, writer);
-  if (placement.grows || rises) writer.boolean(placement.grows);
-  if (rises) writer.unsigned_integer(placement.target_n);
-  if (has_target_counts) encode_counts(placement.target_counts, writer);
+  if (later >= 1) writer.boolean(placement.grows);
+  if (later >= 2) writer.unsigned_integer(placement.target_n);
+  if (later >= 3) encode_counts(placement.target_counts, writer);
+  if (later >= 4) writer.unsigned_integer(static_cast<uint64_t>(placement.n_origin));
+  if (later >= 5) writer.array(2 * placement.losses.size());
+  for (const auto& [partition, epoch] : placement.losses) {
+    writer.unsigned_integer(partition);
+    writer.unsigned_integer(epoch);
+  }
 }
 
 Placement decode_placement(MsgpackReader& reader) {
@@ -224,6 +235,20 @@ Placement decode_placement(MsgpackReader& reader) {
     --extra;
     placement.target_counts = decode_counts(reader);
   }
+  if (extra > 0) {
+    --extra;
+    placement.n_origin =
+        static_cast<NOrigin>(reader.unsigned_integer(static_cast<uint64_t>(NOrigin::automatic)));
+  }
+  if (extra > 0) {
+    --extra;
+    const size_t numbers = reader.array(1, 2 * rows);
+    if (numbers % 2 != 0) reader.refuse();
+    for (size_t i = 0; i < numbers / 2 && reader.ok(); ++i) {
+      const auto partition = static_cast<PartitionId>(reader.unsigned_integer(UINT32_MAX));
+      placement.losses[partition] = reader.unsigned_integer();
+    }
+  }
   reader.skip(extra);
   return placement;
 }
@@ -233,14 +258,53 @@ uint64_t transaction_flags(const Keyspace& keyspace) {
   return keyspace.old_transaction_flags.value_or(kTransactionFlags);
 }
 
+void encode_by_dc(std::optional<Quorum> quorum, MsgpackWriter& writer) {
+  writer.unsigned_integer(static_cast<uint64_t>(quorum.value_or(Quorum::keyspace)));
+}
+
+/// Where a later version has another kind of quorum, the number counts.
+std::optional<Quorum> decode_by_dc(MsgpackReader& reader) {
+  const auto quorum = static_cast<Quorum>(reader.unsigned_integer(UINT8_MAX));
+  return quorum == Quorum::local || quorum == Quorum::each ? std::optional(quorum) : std::nullopt;
+}
+
+void encode_pending(const PendingQuorums& pending, MsgpackWriter& writer) {
+  writer.array(kPendingFields);
+  writer.array(2 * pending.earlier.size());
+  for (const PendingQuorums::EarlierW& w : pending.earlier) {
+    writer.unsigned_integer(w.lacking);
+    encode_by_dc(w.by_dc, writer);
+  }
+  writer.boolean(pending.awaits_hints);
+  const QuorumSetting r = pending.r.value_or(QuorumSetting());
+  writer.unsigned_integer(r.number);
+  encode_by_dc(r.by_dc, writer);
+}
+
+PendingQuorums decode_pending(MsgpackReader& reader) {
+  PendingQuorums pending;
+  const size_t extra = reader.fields(kPendingFields);
+  const auto read_count = [&reader] {
+    return static_cast<uint8_t>(reader.unsigned_integer(limits::copies_max));
+  };
+  const size_t numbers = reader.array(1, 2 * PendingQuorums::kEarlierMax);
+  if (numbers % 2 != 0) reader.refuse();
+  for (size_t i = 0; i < numbers / 2; ++i)
+    pending.earlier.push_back({read_count(), decode_by_dc(reader)});
+  pending.awaits_hints = reader.boolean();
+  if (const QuorumSetting r{read_count(), decode_by_dc(reader)}; r.number != 0) pending.r = r;
+  reader.skip(extra);
+  return pending;
+}
+
 void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
-  const bool has_limit = keyspace.bytes_max != 0;
+  const bool has_limit = keyspace.bytes_max != 0 || keyspace.pending;
   const bool has_groups = keyspace.groups.any() || has_limit;
   const bool has_targets = keyspace.target_r != 0 || keyspace.target_w != 0 || has_groups;
   const bool has_quorums = keyspace.r_quorum || keyspace.w_quorum || has_targets;
   writer.array(kKeyspaceFields + (has_quorums ? kQuorumFields : 0) +
                (has_targets ? kTargetFields : 0) + (has_groups ? kGroupFields : 0) +
-               (has_limit ? 1 : 0));
+               (has_limit ? 1 : 0) + (keyspace.pending ? 1 : 0));
   writer.unsigned_integer(keyspace.id);
   writer.text(keyspace.name);
   writer.unsigned_integer(static_cast<uint64_t>(keyspace.kind));
@@ -250,12 +314,12 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   writer.unsigned_integer(
       (keyspace.strict ? kStrictFlag : 0) | (keyspace.last_write_wins ? kLastWriteWinsFlag : 0) |
       (keyspace.is_read_only ? kReadOnlyFlag : 0) | (keyspace.is_protected ? kProtectedFlag : 0) |
-      transaction_flags(keyspace));
+      (keyspace.has_loss ? kLossFlag : 0) | transaction_flags(keyspace));
   writer.integer(keyspace.ttl.count());
   writer.unsigned_integer(keyspace.created);
   if (!has_quorums) return;
-  for (const auto& quorum : {keyspace.r_quorum, keyspace.w_quorum})
-    writer.unsigned_integer(static_cast<uint64_t>(quorum.value_or(Quorum::keyspace)));
+  encode_by_dc(keyspace.r_quorum, writer);
+  encode_by_dc(keyspace.w_quorum, writer);
   if (!has_targets) return;
   writer.unsigned_integer(keyspace.target_r);
   writer.unsigned_integer(keyspace.target_w);
@@ -263,6 +327,7 @@ void encode_keyspace(const Keyspace& keyspace, MsgpackWriter& writer) {
   writer.bytes(keyspace.groups.separator);
   writer.unsigned_integer(keyspace.groups.fields);
   if (has_limit) writer.unsigned_integer(keyspace.bytes_max);
+  if (keyspace.pending) encode_pending(*keyspace.pending, writer);
 }
 
 Keyspace decode_keyspace(MsgpackReader& reader) {
@@ -280,6 +345,7 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   keyspace.last_write_wins = (flags & kLastWriteWinsFlag) != 0;
   keyspace.is_read_only = (flags & kReadOnlyFlag) != 0;
   keyspace.is_protected = (flags & kProtectedFlag) != 0;
+  keyspace.has_loss = (flags & kLossFlag) != 0;
   const uint64_t stored = flags & (kTransactionFlags | kTransactionsEndFlag);
   if (stored != transaction_flags(keyspace))
     keyspace.old_transaction_flags = static_cast<uint8_t>(stored);
@@ -287,11 +353,8 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
   keyspace.created = reader.unsigned_integer();
   if (extra >= kQuorumFields) {
     extra -= kQuorumFields;
-    for (auto* quorum : {&keyspace.r_quorum, &keyspace.w_quorum}) {
-      // Where a later version has another kind, the number counts.
-      const auto told = static_cast<Quorum>(reader.unsigned_integer(UINT8_MAX));
-      if (told == Quorum::local || told == Quorum::each) *quorum = told;
-    }
+    keyspace.r_quorum = decode_by_dc(reader);
+    keyspace.w_quorum = decode_by_dc(reader);
   }
   if (extra >= kTargetFields) {
     extra -= kTargetFields;
@@ -305,6 +368,10 @@ Keyspace decode_keyspace(MsgpackReader& reader) {
     if (extra > 0) {
       --extra;
       keyspace.bytes_max = reader.unsigned_integer();
+    }
+    if (extra > 0) {
+      --extra;
+      keyspace.pending = decode_pending(reader);
     }
   }
   reader.skip(extra);
@@ -361,7 +428,7 @@ std::string encode_map(const ClusterMap& map) {
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) + (has_paused ? 1 : 0) +
                (has_revoked ? 1 : 0) + (has_release ? 1 : 0));
-  writer.unsigned_integer(kMapFormatOfRelease7);
+  writer.unsigned_integer(map.release_needed() >= 8 ? kMapFormatOfRelease8 : kMapFormatOfRelease7);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -385,7 +452,7 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   MsgpackReader reader(bytes);
   ClusterMap map;
   size_t extra = reader.fields(kMapFields);
-  reader.format(kMapFormatOfRelease7);
+  reader.format(kMapFormatOfRelease8);
   map.cluster = decode_cluster_id(reader);
   map.epoch = reader.unsigned_integer();
   map.partition_bits = static_cast<uint8_t>(reader.unsigned_integer(limits::partition_bits_max));

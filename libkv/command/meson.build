@@ -90,6 +90,7 @@ cold_sources += files(
   'status/checks_of_members.cc',
   'status/checks_of_network.cc',
   'status/checks_of_quorums.cc',
+  'status/checks_of_replicas.cc',
   'status/checks_of_storage.cc',
   'status/cluster_status.cc',
   'status/cluster_survey.cc',

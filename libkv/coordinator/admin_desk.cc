@@ -1,6 +1,7 @@
 #include "libkv/coordinator/admin_desk.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "libkv/codec/map_codec.h"
 #include "libkv/coordinator/keyspace_report.h"
@@ -398,6 +399,10 @@ void AdminDesk::on_proposed(const msg::Proposed& proposed, Instant now) {
 }
 
 void AdminDesk::on_view(Instant now) {
+  const std::map<MemberNumber, Instant> before = std::exchange(silent_since_, {});
+  for (const auto& [member, seen] : watch_.view().liveness)
+    if (seen.liveness != Liveness::alive)
+      silent_since_[member] = before.contains(member) ? before.at(member) : now;
   std::vector<msg::RequestId> ready;
   for (const auto& [id, change] : changes_)
     if (change.wants_epoch != 0 && watch_.view().epoch() >= change.wants_epoch) ready.push_back(id);
@@ -457,6 +462,8 @@ Report AdminDesk::cluster() const {
     const MemberLiveness liveness = seen != view.liveness.end() ? seen->second : MemberLiveness();
     Report row = Report::object();
     row.set("member", member.number).set("liveness", to_string(liveness.liveness));
+    if (const auto since = silent_since_.find(member.number); since != silent_since_.end())
+      row.set("silent_seconds", static_cast<uint64_t>((clock_.now() - since->second) / 1s));
     row.set("dc", member.labels.dc).set("rack", member.labels.rack);
     row.set("host", member.labels.host).set("weight", member.weight);
     row.set("state", to_string(member.state));

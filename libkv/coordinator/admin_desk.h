@@ -119,6 +119,7 @@ class AdminDesk {
   std::map<uint64_t, Gathering> gatherings_;
   std::map<msg::RequestId, uint64_t> gathering_of_;
   std::map<msg::RequestId, Change> changes_;
+  std::map<MemberNumber, Instant> silent_since_;  // The members that are not seen alive.
   uint64_t next_ = 1;
   bool is_stopping_ = false;
   ReachCheck reach_{self_.number, clock_.now()};

@@ -14,6 +14,30 @@ bool flag(const Report& arguments, std::string_view name) {
   return value != nullptr && value->as_boolean().value_or(false);
 }
 
+/// Adds what is still to change: `now` has the present N, R and W, unless those are final.
+void report_changes(const Keyspace& keyspace, const Placement& placement, Report* report) {
+  if (placement.n_origin != NOrigin::unknown && placement.final_n() < kDefaultN)
+    report->set("n_origin", to_string(placement.n_origin));
+  const bool holds_r = keyspace.pending && keyspace.pending->r;
+  if (placement.target_n != 0 || holds_r) {
+    Report now = Report::object().set("n", placement.n).set("r", keyspace.r).set("w", keyspace.w);
+    if (keyspace.r_quorum) now.set("r_quorum", to_string(*keyspace.r_quorum));
+    if (placement.target_n == 0) now.set("n_is_final", true);
+    report->set("now", std::move(now));
+  }
+  if (!keyspace.pending) return;
+  Report earlier = Report::array();
+  for (const PendingQuorums::EarlierW& w : keyspace.pending->earlier) {
+    Report each = Report::object().set("lacking", w.lacking);
+    if (w.by_dc) each.set("w_quorum", to_string(*w.by_dc));
+    earlier.append(std::move(each));
+  }
+  report->set("pending", Report::object()
+                             .set("awaits", keyspace.awaits_hints() ? "hints" : "sync")
+                             .set("holds_r", holds_r)
+                             .set("earlier", std::move(earlier)));
+}
+
 }  // namespace
 
 WantedKeyspace wanted_keyspace(const Report& arguments) {
@@ -33,6 +57,8 @@ WantedKeyspace wanted_keyspace(const Report& arguments) {
   wanted.groups.fields = number(arguments, "group_fields").value_or(1);
   wanted.needs_transactions = flag(arguments, "transactions");
   wanted.bytes_max = number(arguments, "bytes_max").value_or(0);
+  if (const auto origin = number(arguments, "n_origin"); origin && *origin <= 2)
+    wanted.n_origin = static_cast<NOrigin>(*origin);
   wanted.strict = flag(arguments, "strict");
   wanted.last_write_wins = flag(arguments, "lww");
   wanted.ttl =
@@ -47,11 +73,11 @@ Report report_of(const ClusterMap& map, const Keyspace& keyspace) {
   report.set("kind", keyspace.kind == KeyspaceKind::cp ? "cp" : "ap");
   report.set("n", placement != nullptr ? placement->final_n() : 0)
       .set("placement", keyspace.placement);
-  report.set("r", keyspace.final_r()).set("w", keyspace.final_w()).set("strict", keyspace.strict);
-  if (placement != nullptr && placement->target_n != 0)
-    report.set("now",
-               Report::object().set("n", placement->n).set("r", keyspace.r).set("w", keyspace.w));
-  if (keyspace.r_quorum) report.set("r_quorum", to_string(*keyspace.r_quorum));
+  const QuorumSetting r = keyspace.wanted_r();
+  report.set("r", r.number).set("w", keyspace.final_w()).set("strict", keyspace.strict);
+  if (placement != nullptr) report_changes(keyspace, *placement, &report);
+  if (keyspace.has_loss) report.set("has_loss", true);
+  if (r.by_dc) report.set("r_quorum", to_string(*r.by_dc));
   if (keyspace.w_quorum) report.set("w_quorum", to_string(*keyspace.w_quorum));
   report.set("lww", keyspace.last_write_wins).set("created_epoch", keyspace.created);
   report.set("ttl_seconds", seconds_of(keyspace.ttl));

@@ -31,6 +31,10 @@ const char* to_string(Quorum quorum) {
   return "keyspace";
 }
 
+std::string to_string(const QuorumSetting& setting) {
+  return setting.by_dc ? to_string(*setting.by_dc) : std::to_string(setting.number);
+}
+
 bool is_keyspace_name(const std::string& name) {
   return !name.empty() && name.size() <= limits::keyspace_name_bytes_max && name[0] != '-' &&
          name[0] != '.' && std::all_of(name.begin(), name.end(), is_name_character);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libkv/base/time.h"
 #include "libkv/model/ids.h"
@@ -23,6 +24,29 @@ enum class Quorum : uint8_t {
   local = 0xfd,     ///< A majority of those in the coordinator's data centre.
   majority = 0xfe,  ///< Of all.
   all = 0xff,
+};
+
+/// A keyspace's R or W.
+struct QuorumSetting {
+  uint8_t number = 0;
+  std::optional<Quorum> by_dc = {};  ///< If it is set, the number does not count.
+  friend bool operator==(const QuorumSetting&, const QuorumSetting&) = default;
+};
+
+/// The part of a change of R, W or strictness that waits for the replicas (ring/quorum_change.h).
+struct PendingQuorums {
+  /// A weaker W by which writes were acknowledged before the change.
+  struct EarlierW {
+    uint8_t lacking = 0;  ///< N - W. Unlike W, it stays valid when N changes.
+    std::optional<Quorum> by_dc = {};
+    friend bool operator==(const EarlierW&, const EarlierW&) = default;
+  };
+  static constexpr size_t kEarlierMax = 3;  ///< A number, local-quorum and each-quorum.
+
+  std::vector<EarlierW> earlier = {};
+  bool awaits_hints = false;  ///< Hints may have counted for writes, and are not handed off yet.
+  std::optional<QuorumSetting> r = {};  ///< The R that takes effect at the end, if it is another.
+  friend bool operator==(const PendingQuorums&, const PendingQuorums&) = default;
 };
 
 struct Keyspace {
@@ -49,6 +73,9 @@ struct Keyspace {
   /// The stored flags of a cp keyspace that a release before 0.7.0 has left without transactions of
   /// the full size (map_codec.h). Its members still obey them, until a kv-gossip replaces the map.
   std::optional<uint8_t> old_transaction_flags = {};
+  std::optional<PendingQuorums> pending = {};
+  /// Acknowledged writes may be missing in the partitions of Placement::losses.
+  bool has_loss = false;
 
   /// The flag 16 alone suffices, because 0.6.0 takes intents of any size from other members.
   bool has_transactions() const {
@@ -58,6 +85,12 @@ struct Keyspace {
   bool has_guard() const { return is_read_only || is_protected; }
   uint8_t final_r() const { return target_r != 0 ? target_r : r; }
   uint8_t final_w() const { return target_w != 0 ? target_w : w; }
+  /// Return R and W as they will be when every change of the keyspace has ended.
+  QuorumSetting wanted_r() const {
+    return pending && pending->r ? *pending->r : QuorumSetting{final_r(), r_quorum};
+  }
+  QuorumSetting wanted_w() const { return {final_w(), w_quorum}; }
+  bool awaits_hints() const { return pending && pending->awaits_hints; }
 
   RecordKind record_kind() const {
     if (kind == KeyspaceKind::cp) return RecordKind::linearizable;
@@ -68,6 +101,7 @@ struct Keyspace {
 
 /// As users write it: `local-quorum`.
 const char* to_string(Quorum quorum);
+std::string to_string(const QuorumSetting& setting);
 bool is_keyspace_name(const std::string& name);
 inline constexpr const char* kTransactionsStay =
     "transactions cannot be turned off: every cp keyspace has them, at no cost to gets and puts";

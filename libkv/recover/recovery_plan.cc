@@ -5,7 +5,9 @@
 #include <map>
 
 #include "libkv/base/planted.h"
+#include "libkv/ring/intact_replicas.h"
 #include "libkv/ring/map_change.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/slot_members.h"
 #include "libkv/ring/voters.h"
 #include "libkv/transport/endpoint.h"
@@ -160,19 +162,25 @@ std::vector<std::string> losses_without(const ClusterMap& map, const std::set<Me
   std::vector<std::string> losses;
   for (const Keyspace& keyspace : map.keyspaces) {
     size_t all_keys = 0, latest_writes = 0;
-    for (const PartitionRow& row : map.placement(keyspace.placement)->table) {
-      const auto lost = static_cast<size_t>(std::ranges::count_if(row.slots, [&](const Slot& slot) {
-        return gone.contains(reader_of(slot)) || map.is_dead(reader_of(slot));
-      }));
-      // A sloppy write may be at fallbacks in place of slots, and a local one at fewer than W.
-      const bool counts_slots =
-          (keyspace.strict || keyspace.kind == KeyspaceKind::cp) && !keyspace.w_quorum;
+    const Placement& placement = *map.placement(keyspace.placement);
+    // A sloppy write may be at fallbacks in place of slots, and a local one at fewer than W.
+    const bool counts_slots =
+        stops_at_loss(keyspace) && !keyspace.w_quorum && !keyspace.awaits_hints();
+    size_t fewest = keyspace.w;
+    for (const QuorumSetting& w : write_quorums(keyspace, placement))
+      fewest = std::min<size_t>(fewest, w.by_dc ? 1 : w.number);
+    for (const PartitionRow& row : placement.table) {
+      const IntactReplicas intact(row.slots, [&](MemberNumber member) {
+        return !gone.contains(member) && !map.is_dead(member);
+      });
+      size_t lost = 0;
+      for (size_t i = 0; i < row.slots.size(); ++i) lost += intact.holder(i) == 0 ? 1 : 0;
       const auto fallbacks = std::ranges::count_if(
           row.fallbacks, [&](MemberNumber member) { return gone.contains(member); });
       const size_t holders = lost + (counts_slots ? 0 : static_cast<size_t>(fallbacks));
       if (lost == row.slots.size()) {
         ++all_keys;
-      } else if (holders >= (keyspace.w_quorum ? 1 : keyspace.w)) {
+      } else if (holders >= fewest) {
         ++latest_writes;
       }
     }

@@ -71,6 +71,11 @@ const char* to_string(ClientRole role) {
   return kNames.at(static_cast<size_t>(role));
 }
 
+const char* to_string(NOrigin origin) {
+  constexpr std::array kNames = {"unknown", "chosen", "automatic"};
+  return kNames.at(static_cast<size_t>(origin));
+}
+
 uint64_t key_fingerprint(const std::string& key) {
   uint64_t fingerprint = 0;
   for (const char byte : key) fingerprint = fingerprint << 8 | static_cast<unsigned char>(byte);
@@ -82,7 +87,8 @@ bool ClusterMap::has_revoked(const std::string& key) const {
 }
 
 Release ClusterMap::release_needed() const {
-  return kOldestServedRelease;
+  const auto is_new = [](const Keyspace& each) { return each.pending || each.has_loss; };
+  return std::ranges::any_of(keyspaces, is_new) ? Release{8} : kOldestServedRelease;
 }
 
 const ClientAccess* ClusterMap::client(const std::string& key) const {

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -111,6 +112,18 @@ struct DataCentreCount {
 /// Returns `dc1=2,dc2=1`, as --placement takes it.
 std::string counts_text(const std::vector<DataCentreCount>& counts);
 
+/// The N of a keyspace for which nobody names one, if there are enough hosts.
+inline constexpr uint8_t kDefaultN = 3;
+
+/// Who has decided on a placement's N. It matters only below kDefaultN. On disk and on the wire:
+/// never change.
+enum class NOrigin : uint8_t {
+  unknown = 0,  ///< It was not recorded.
+  chosen = 1,
+  automatic = 2,  ///< There were no more hosts. N rises when there are (raise_copies.h).
+};
+const char* to_string(NOrigin origin);  ///< `chosen`, …
+
 struct Placement {
   PlacementId id = 0;
   uint8_t n = 3;
@@ -123,6 +136,10 @@ struct Placement {
   /// While N changes: the counts for that N, if it has any. `counts` are those of the present step
   /// of a raise, and are empty while N falls.
   std::vector<DataCentreCount> target_counts = {};
+  NOrigin n_origin = NOrigin::unknown;
+  /// The partitions in which sloppy keyspaces have a loss that no admin has accepted yet, each with
+  /// the epoch that recorded it (intact_replicas.h).
+  std::map<PartitionId, Epoch> losses = {};
 
   uint8_t final_n() const { return target_n != 0 ? target_n : n; }
   bool is_falling() const { return final_n() < n; }

@@ -172,6 +172,8 @@ Status check_placement(const ClusterMap& map, const Placement& placement) {
     return breach(std::to_string(placement.table.size()) + " partitions, not " +
                   std::to_string(map.partitions()));
   }
+  if (!placement.losses.empty() && placement.losses.rbegin()->first >= map.partitions())
+    return breach("a loss is recorded for a partition that does not exist");
   for (size_t i = 0; i < placement.table.size(); ++i) {
     if (Status status = check_row(map, placement, placement.table[i]); !status) {
       return fail(status.error().kind, status.error().what + " (partition " + std::to_string(i) +
@@ -197,6 +199,12 @@ Status check_keyspace(const ClusterMap& map, const Keyspace& keyspace) {
     if (quorum && quorum != Quorum::local && quorum != Quorum::each)
       return breach(name + " has a quorum of no known kind");
   }
+  if (keyspace.pending && keyspace.kind == KeyspaceKind::cp)
+    return breach(name + " is linearizable, and yet its quorums change");
+  if (const uint8_t r = keyspace.wanted_r().number; r < 1 || r > placement->final_n())
+    return breach(name + " is to have R " + std::to_string(r));
+  if (keyspace.has_loss && placement->losses.empty())
+    return breach(name + " has a loss in no partition");
   if (const Status groups = keyspace.groups.check(); !groups)
     return breach(name + ": " + groups.error().what);
   if (keyspace.ttl < Duration::zero()) return breach(name + " has a negative time to live");

@@ -4,6 +4,8 @@
 #include <optional>
 #include <tuple>
 
+#include "libkv/base/planted.h"
+#include "libkv/ring/intact_replicas.h"
 #include "libkv/ring/map_limits.h"
 #include "libkv/ring/quorum_rule.h"
 #include "libkv/ring/raise_copies.h"
@@ -18,33 +20,45 @@ bool is_living_replica(const ClusterMap& map, const PartitionRow& row, const Slo
   return !map.is_dead(slot.owner) && !has_two_slots(row, slot.owner);
 }
 
-/// Returns the slot that goes next on the way to the `wanted` row.
-Slot* choose_dropped(const ClusterMap& map, const PartitionRow& row, const PartitionRow& wanted,
-                     std::vector<Slot>* slots) {
-  const auto count_beside = [&map](const Slot& slot, const PartitionRow& in) {
-    return std::ranges::count_if(in.slots, [&](const Slot& other) {
-      return map.member(other.owner)->labels.dc == map.member(slot.owner)->labels.dc;
-    });
-  };
-  // A second slot goes first, because the quorums of the lower N do not allow for one. Of equal
-  // slots the last one goes, because the first one mints.
-  const auto urgency = [&](const Slot& slot) {
-    return std::tuple(has_two_slots(row, slot.owner), map.is_dead(slot.owner),
-                      count_beside(slot, row) > count_beside(slot, wanted),
-                      std::ranges::count(wanted.slots, slot.owner, &Slot::owner) == 0, &slot);
-  };
-  return &*std::ranges::max_element(*slots, {}, urgency);
+/// Of the slots of a row, the most urgent one is dropped. A second slot goes first, because the
+/// quorums of the lower N do not allow for one. A full replica could not be brought in sync.
+auto urgency_of_drop(const ClusterMap& map, const Placement& placement, const PartitionRow& row,
+                     const Slot& slot, const FullMembers& full) {
+  return std::tuple(has_two_slots(row, slot.owner), map.is_dead(slot.owner),
+                    exceeds_count(map, row, slot, placement.target_counts),
+                    full.contains(slot.owner) && !KV_PLANTED(keep_full_replicas),
+                    map.member(slot.owner)->state != MemberState::active);
 }
 
 class RowLowering {
  public:
-  RowLowering(const ClusterMap& map, const PartitionKey& key, const MoveWords& words)
-      : map_(map), key_(key), row_(*map.row(key)), words_(words) {}
+  RowLowering(const ClusterMap& map, const PartitionKey& key, const MoveWords& words,
+              const FullMembers& full)
+      : map_(map),
+        placement_(*map.placement(key.placement)),
+        key_(key),
+        row_(*map.row(key)),
+        words_(words),
+        full_(full) {}
 
   bool may_begin() const {
-    return map_.placement(key_.placement)->is_falling() && !map_.moves_paused &&
-           std::ranges::all_of(row_.slots, &Slot::is_stable) && do_all_hold_map() &&
-           !has_silent_replica();
+    return placement_.is_falling() && !map_.moves_paused &&
+           std::ranges::all_of(row_.slots, &Slot::is_stable) && do_all_hold_map();
+  }
+
+  /// Returns true if another slot is to go first, or if the others cannot do without this one yet.
+  /// REQUIRES: `dropped` is an element of the map's row.
+  bool must_stay(const Slot& dropped) const {
+    const auto urgency = [this](const Slot& slot) {
+      return urgency_of_drop(map_, placement_, row_, slot, full_);
+    };
+    const auto objects = [&](const Slot& other) {
+      return &other != &dropped &&
+             (urgency(other) > urgency(dropped) || is_silent(other.owner) ||
+              (full_.contains(other.owner) && !KV_PLANTED(keep_full_replicas)));
+    };
+    return !placement_.is_falling() || std::ranges::any_of(row_.slots, objects) ||
+           must_refill_first(dropped);
   }
 
   bool may_drop() const {
@@ -67,31 +81,29 @@ class RowLowering {
     });
   }
 
-  /// Returns true if a replica that is read has lost data, and is not back in rounds yet. Reads
-  /// then need the other slots, and so does its refill.
-  bool has_silent_replica() const {
-    return std::ranges::any_of(row_.slots, [this](const Slot& slot) {
-      const auto word = words_.find(slot.owner);
-      return slot.stage != SlotStage::drop_unread && word != words_.end() &&
-             (word->second.silent.contains(key_) || word->second.returning.contains(key_));
-    });
+  /// Returns true if the member's replica has lost data, and is not back in rounds yet. Reads then
+  /// need the other slots, and so does its refill.
+  bool is_silent(MemberNumber member) const {
+    const auto word = words_.find(member);
+    return word != words_.end() &&
+           (word->second.silent.contains(key_) || word->second.returning.contains(key_));
   }
 
-  /// A replica is not dropped while a dead member's slot can go in its place, or if a new target
-  /// keeps it in its data centre.
-  bool must_stay(const Slot& dropped) const {
-    const auto is_dead = [this](const Slot& slot) { return map_.is_dead(slot.owner); };
-    const Placement& placement = *map_.placement(key_.placement);
-    if (!placement.is_falling() || has_silent_replica()) return true;
-    return is_living_replica(map_, row_, dropped) &&
-           (std::ranges::any_of(row_.slots, is_dead) ||
-            !exceeds_count(map_, row_, dropped, placement.target_counts));
+  /// A replica that refills is dropped only if its full disk keeps the refill from ending, and if
+  /// that hides no known loss.
+  bool must_refill_first(const Slot& dropped) const {
+    if (dropped.stage == SlotStage::drop_unread || !is_silent(dropped.owner)) return false;
+    const IntactReplicas intact(map_, key_, [this](MemberNumber each) { return !is_silent(each); });
+    return !full_.contains(dropped.owner) ||
+           !keyspaces_with_loss(map_, key_.placement, intact).empty();
   }
 
   const ClusterMap& map_;
+  const Placement& placement_;
   const PartitionKey key_;
   const PartitionRow& row_;
   const MoveWords& words_;
+  const FullMembers& full_;
 };
 
 }  // namespace
@@ -103,6 +115,22 @@ bool exceeds_count(const ClusterMap& map, const PartitionRow& row, const Slot& s
   const auto present = std::ranges::count_if(
       row.slots, [&](const Slot& each) { return map.member(each.owner)->labels.dc == dc; });
   return wanted == counts.end() || present > wanted->copies;
+}
+
+size_t choose_dropped(const ClusterMap& map, const Placement& placement, const PartitionRow& row,
+                      const PartitionRow& wanted, const FullMembers& full) {
+  const auto count_beside = [&map](const Slot& slot, const PartitionRow& in) {
+    return std::ranges::count_if(in.slots, [&](const Slot& other) {
+      return map.member(other.owner)->labels.dc == map.member(slot.owner)->labels.dc;
+    });
+  };
+  // Of equal slots the last one goes, because the first one mints.
+  const auto rank = [&](const Slot& slot) {
+    return std::tuple(urgency_of_drop(map, placement, row, slot, full),
+                      count_beside(slot, row) > count_beside(slot, wanted),
+                      std::ranges::count(wanted.slots, slot.owner, &Slot::owner) == 0, &slot);
+  };
+  return static_cast<size_t>(std::ranges::max_element(row.slots, {}, rank) - row.slots.begin());
 }
 
 Status begin_lowering(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
@@ -124,23 +152,27 @@ LoweringStep next_lowering_step(const ClusterMap& map, const Placement& placemen
   // If the target has lost hosts, the admin may rather keep the replicas that are left.
   const bool has_hosts = shortages(final_placement(placement), map.active_members()).empty();
   bool may_drop_all = !map.moves_paused;
+  const FullMembers full = full_members(words);
   for (PartitionId id = 0; id < placement.table.size(); ++id) {
-    const RowLowering row(map, {placement.id, id}, words);
-    std::vector<Slot>& slots = step.rows.emplace_back(placement.table[id].slots);
-    if (row.may_drop()) continue;
+    const RowLowering lowering(map, {placement.id, id}, words, full);
+    const PartitionRow& row = placement.table[id];
+    std::vector<Slot>& slots = step.rows.emplace_back(row.slots);
+    if (lowering.may_drop()) continue;
     may_drop_all = false;
-    if (const auto slot = std::ranges::find_if(slots, &Slot::is_dropping); slot != slots.end()) {
-      const SlotStage next = row.next_stage(*slot);
+    if (const auto slot = std::ranges::find_if(row.slots, &Slot::is_dropping);
+        slot != row.slots.end()) {
+      const SlotStage next = lowering.next_stage(*slot);
       if (next == slot->stage) ++step.waiting;
       step.steps_back |= next != slot->stage && next != SlotStage::drop_unread;
-      slot->stage = next;
-    } else if (row.may_begin()) {
+      slots[static_cast<size_t>(slot - row.slots.begin())].stage = next;
+    } else if (lowering.may_begin()) {
       if (!wanted)
         wanted = compute_table_with_the_dead(map, final_placement(placement), map.active_members());
       if (!*wanted) continue;
-      Slot* chosen = choose_dropped(map, placement.table[id], (*wanted)->table[id], &slots);
-      if (has_hosts || !is_living_replica(map, placement.table[id], *chosen))
-        chosen->stage = SlotStage::drop_syncing;
+      const size_t chosen = choose_dropped(map, placement, row, (*wanted)->table[id], full);
+      if (!lowering.must_stay(row.slots[chosen]) &&
+          (has_hosts || !is_living_replica(map, row, row.slots[chosen])))
+        slots[chosen].stage = SlotStage::drop_syncing;
     }
   }
   if (may_drop_all)

@@ -13,7 +13,9 @@
 // earlier stage. The slots of all rows go with one map, in which N, R and W fall.
 //
 // A dead member's slot goes in the same way, and so does the second slot of a raise that was
-// cancelled (raise_copies.h). No move begins in a placement while its N falls.
+// cancelled (raise_copies.h). A full or leaving member's slot goes before those of the others, and
+// a step is undone if that order changes. No step is taken while a full replica would stay, and
+// only such replicas move while N falls (full_replicas.h).
 //
 // All state is in the map, so any kv-repair can take the next step. Pure.
 #pragma once
@@ -34,6 +36,10 @@ Status begin_lowering(PlacementId id, uint8_t n, const std::vector<DataCentreCou
 /// Returns true if the row has more replicas in the slot's data centre than `counts` allow.
 bool exceeds_count(const ClusterMap& map, const PartitionRow& row, const Slot& slot,
                    const std::vector<DataCentreCount>& counts);
+
+/// Returns the index of the slot that goes next on the way to the `wanted` row.
+size_t choose_dropped(const ClusterMap& map, const Placement& placement, const PartitionRow& row,
+                      const PartitionRow& wanted, const FullMembers& full);
 
 struct LoweringStep {
   std::vector<std::vector<Slot>> rows;  ///< The slots of each row after the steps that are due.

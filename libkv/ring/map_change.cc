@@ -11,7 +11,7 @@
 #include "libkv/ring/lower_copies.h"
 #include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
-#include "libkv/ring/quorum_rule.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/shortage.h"
 #include "libkv/ring/slot_members.h"
@@ -62,19 +62,24 @@ Status claim_endpoints(const MemberInfo& info, ClusterMap* map) {
   return {};
 }
 
-/// The placement of that N and those counts, made on first use.
+/// Returns the placement of that N and those counts, which is made on first use. Keyspaces share it
+/// only if their N is to rise together or not at all.
 Result<PlacementId> placement_of(uint8_t n, const std::vector<DataCentreCount>& counts,
-                                 ClusterMap* map, std::vector<std::string>* warnings) {
+                                 NOrigin origin, ClusterMap* map,
+                                 std::vector<std::string>* warnings) {
+  if (n >= kDefaultN || map->release < 8) origin = NOrigin::unknown;
   PlacementId id = 1;
-  for (const Placement& placement : map->placements) {
-    if (placement.n == n && placement.counts == counts && placement.target_n == 0)
-      return placement.id;
+  for (Placement& placement : map->placements) {
     id = std::max<PlacementId>(id, static_cast<PlacementId>(placement.id + 1));
+    if (placement.n != n || placement.counts != counts || placement.target_n != 0) continue;
+    if (!is_used(*map, placement)) placement.n_origin = origin;
+    if (n >= kDefaultN || placement.n_origin == origin) return placement.id;
   }
   Placement placement;
   placement.id = id;
   placement.n = n;
   placement.counts = counts;
+  placement.n_origin = origin;
   KV_ASSIGN(PlacementPlan plan, compute_table(placement, map->partition_bits, map->active_members(),
                                               {}, limits::fallbacks_default));
   placement.table = std::move(plan.table);
@@ -108,10 +113,6 @@ PartitionRow& row_of(ClusterMap* map, const PartitionKey& key) {
   return placement->table[key.partition];
 }
 
-uint64_t majority_of_copies(uint64_t n) {
-  return n / 2 + 1;
-}
-
 Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& placement) {
   if (change.n.value_or(n) != n)
     return refusal("the placement adds up to " + std::to_string(n) +
@@ -122,83 +123,6 @@ Status check_copies(const KeyspaceChange& change, uint64_t n, const Placement& p
       !final_placement(placement).counts.empty())
     return refusal(
         "the keyspace's replicas are counted by data centre: change them with --placement");
-  return {};
-}
-
-struct Replicas {
-  uint8_t number = 0;
-  std::optional<Quorum> quorum = {};
-};
-
-Result<Replicas> replicas(char letter, uint64_t asked, uint64_t n) {
-  const auto majority = static_cast<uint8_t>(majority_of_copies(n));
-  const auto quorum = asked <= UINT8_MAX ? static_cast<Quorum>(asked) : Quorum::keyspace;
-  if (quorum == Quorum::majority) return Replicas{majority};
-  if (quorum == Quorum::all) return Replicas{static_cast<uint8_t>(n)};
-  if (quorum == Quorum::local || quorum == Quorum::each) return Replicas{majority, quorum};
-  if (asked < 1 || asked > n)
-    return refusal(std::string(1, letter) + "=" + std::to_string(asked) +
-                   " must be between 1 and N=" + std::to_string(n));
-  return Replicas{static_cast<uint8_t>(asked)};
-}
-
-Status set_replicas(const std::optional<uint64_t>& r, const std::optional<uint64_t>& w, uint64_t n,
-                    Keyspace* keyspace) {
-  if (r) {
-    KV_ASSIGN(const Replicas reads, replicas('R', *r, n));
-    keyspace->r = reads.number;
-    keyspace->r_quorum = reads.quorum;
-  }
-  if (w) {
-    KV_ASSIGN(const Replicas writes, replicas('W', *w, n));
-    keyspace->w = writes.number;
-    keyspace->w_quorum = writes.quorum;
-  }
-  return {};
-}
-
-/// Sets the target R and W for another N. A majority stays one, and R + W stays above N.
-/// A lowering that is cancelled leaves R and W as they are.
-void follow_copies(const Placement& placement, uint64_t n, Keyspace* keyspace) {
-  const bool ends_lowering = placement.is_falling() && n >= placement.n;
-  if (ends_lowering) keyspace->target_r = keyspace->target_w = 0;
-  const uint64_t before = ends_lowering ? placement.n : placement.final_n();
-  const auto follow = [&](uint64_t replicas) {
-    return replicas == majority_of_copies(before) ? majority_of_copies(n) : std::min(replicas, n);
-  };
-  const bool overlapped = uint64_t{keyspace->final_r()} + keyspace->final_w() > before;
-  uint64_t r = follow(keyspace->final_r()), w = follow(keyspace->final_w());
-  uint64_t step_r = keyspace->r, step_w = keyspace->w;  // After the last step down, if any.
-  for (uint64_t present = placement.n; present > n; --present) {
-    step_r = quorum_with_one_fewer(step_r, present);
-    step_w = quorum_with_one_fewer(step_w, present);
-  }
-  if (overlapped) {
-    // A later raise relies on W, so it must not overstate how many replicas the present writes
-    // have.
-    const uint64_t added = n - std::min<uint64_t>(n, placement.n);
-    w = std::min(std::max(w, n + 1 - r), step_w + added);
-    r = std::max(r, n + 1 - w);
-  }
-  // The targets of an earlier change may not overlap with the quorums of the steps.
-  const bool are_apart = overlapped && n <= placement.n && std::min(r + step_w, step_r + w) <= n;
-  keyspace->target_r = static_cast<uint8_t>(are_apart ? step_r : r);
-  keyspace->target_w = static_cast<uint8_t>(are_apart ? step_w : w);
-}
-
-/// Changes R and W while N changes, or together with N. They count in full after the last step.
-Status set_target_replicas(const KeyspaceChange& change, const Placement& placement, uint64_t n,
-                           Keyspace* keyspace) {
-  Keyspace wanted = *keyspace;
-  KV_TRY(set_replicas(change.r, change.w, n, &wanted));
-  keyspace->r_quorum = wanted.r_quorum;
-  keyspace->w_quorum = wanted.w_quorum;
-  if (change.r) keyspace->target_r = wanted.r;
-  if (change.w) keyspace->target_w = wanted.w;
-  if (n != placement.final_n()) return {};
-  // The present quorums may have been widened for a step, and must not shrink.
-  keyspace->r = std::max(keyspace->r, std::min(wanted.r, placement.n));
-  keyspace->w = std::max(keyspace->w, std::min(wanted.w, placement.n));
   return {};
 }
 
@@ -256,6 +180,17 @@ void narrow_unused_placements(ClusterMap* map) {
   }
 }
 
+/// A loss is recorded as a set of keyspaces and a set of partitions, and ends with either.
+void forget_ended_losses(ClusterMap* map) {
+  for (Keyspace& keyspace : map->keyspaces)
+    keyspace.has_loss &= !map->placement(keyspace.placement)->losses.empty();
+  for (Placement& placement : map->placements)
+    if (std::ranges::none_of(map->keyspaces, [&placement](const Keyspace& keyspace) {
+          return keyspace.has_loss && keyspace.placement == placement.id;
+        }))
+      placement.losses.clear();
+}
+
 void drop_data(KeyspaceId id, ClusterMap* map) {
   map->dropped.push_back(id);
   if (map->dropped.size() > limits::dropped_keyspaces_max) map->dropped.erase(map->dropped.begin());
@@ -273,7 +208,7 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
   if (!wanted.counts.empty() && wanted.n.value_or(counted) != counted)
     return refusal("the placement adds up to " + std::to_string(counted) +
                    ", not to N=" + std::to_string(*wanted.n) + ": leave out --n");
-  const uint64_t usual = std::min<uint64_t>(3, static_cast<uint64_t>(active));
+  const uint64_t usual = std::min<uint64_t>(kDefaultN, static_cast<uint64_t>(active));
   const uint64_t n = wanted.n.value_or(wanted.counts.empty() ? usual : counted);
   if (n < 1 || n > limits::copies_max)
     return refusal("N must be between 1 and " + std::to_string(limits::copies_max));
@@ -290,13 +225,19 @@ Status add_keyspace(const WantedKeyspace& wanted, ClusterMap* map,
     return refusal("the separator of key groups must be UTF-8");
   Keyspace keyspace;
   keyspace.groups = wanted.groups;
-  KV_TRY(set_replicas(wanted.r.value_or(majority_of_copies(n)),
-                      wanted.w.value_or(majority_of_copies(n)), n, &keyspace));
+  KV_ASSIGN(const QuorumSetting r, quorum_setting('R', wanted.r.value_or(n / 2 + 1), n));
+  KV_ASSIGN(const QuorumSetting w, quorum_setting('W', wanted.w.value_or(n / 2 + 1), n));
+  keyspace.r = r.number;
+  keyspace.r_quorum = r.by_dc;
+  keyspace.w = w.number;
+  keyspace.w_quorum = w.by_dc;
   keyspace.id = new_keyspace_id(*map);
   keyspace.name = wanted.name;
   keyspace.kind = wanted.kind;
+  const NOrigin origin = wanted.n_origin.value_or(
+      wanted.n || !wanted.counts.empty() ? NOrigin::chosen : NOrigin::automatic);
   KV_ASSIGN(keyspace.placement,
-            placement_of(static_cast<uint8_t>(n), wanted.counts, map, warnings));
+            placement_of(static_cast<uint8_t>(n), wanted.counts, origin, map, warnings));
   keyspace.strict = wanted.strict;
   keyspace.last_write_wins = wanted.last_write_wins;
   keyspace.ttl = wanted.ttl;
@@ -320,6 +261,15 @@ uint64_t KeyspaceChange::copies(uint64_t present) const {
   return counts.empty() ? n.value_or(present) : sum;
 }
 
+Status change_n(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
+                ClusterMap* map) {
+  const Placement& placement = *map->placement(id);
+  if (n == placement.n && placement.target_n == 0) return change_counts(id, counts, map);
+  for (Keyspace& keyspace : map->keyspaces)
+    if (keyspace.placement == id && n != placement.final_n()) follow_n(placement, n, &keyspace);
+  return n < placement.n ? begin_lowering(id, n, counts, map) : begin_raise(id, n, map, counts);
+}
+
 Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
                                          const KeyspaceChange& change) {
   ClusterMap next = successor_of(map, "keyspace " + name + " changed");
@@ -329,24 +279,21 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
   if (keyspace->kind == KeyspaceKind::cp && (change.r || change.w || change.strict))
     return refusal("keyspace " + name +
                    " is cp, so R, W and strict cannot be set: its requests always need a majority");
-  const Placement& placement = *map.placement(keyspace->placement);
-  const uint64_t before = placement.final_n();
-  const uint64_t n = change.copies(before);
+  Placement& placement = *std::ranges::find(next.placements, keyspace->placement, &Placement::id);
+  const uint64_t n = change.copies(placement.final_n());
   KV_TRY(check_copies(change, n, placement));
-  if (n == before && placement.target_n == 0) {
-    if (change.sets_counts()) KV_TRY(change_counts(placement.id, change.counts, &next));
-    KV_TRY(set_replicas(change.r, change.w, n, &*keyspace));
-  } else {
-    for (Keyspace& sharing : next.keyspaces)
-      if (sharing.placement == placement.id && n != before) follow_copies(placement, n, &sharing);
-    KV_TRY(set_target_replicas(change, placement, n, &*keyspace));
-    const auto target = static_cast<uint8_t>(n);
-    if (n != before || change.sets_counts())
-      KV_TRY(n < placement.n ? begin_lowering(placement.id, target, change.counts, &next)
-                             : begin_raise(placement.id, target, &next, change.counts));
+  if (n != placement.final_n() || change.sets_counts())
+    KV_TRY(change_n(placement.id, static_cast<uint8_t>(n), change.counts, &next));
+  if (change.n || !change.counts.empty())
+    placement.n_origin = n < kDefaultN && map.release >= 8 ? NOrigin::chosen : NOrigin::unknown;
+  if (change.r || change.w || change.strict) {
+    KV_ASSIGN(const QuorumSetting r,
+              change.r ? quorum_setting('R', *change.r, n) : keyspace->wanted_r());
+    KV_ASSIGN(const QuorumSetting w,
+              change.w ? quorum_setting('W', *change.w, n) : keyspace->wanted_w());
+    change_quorums(r, w, change.strict.value_or(keyspace->strict), &*keyspace, &next);
   }
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
-  keyspace->strict = change.strict.value_or(keyspace->strict);
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
   keyspace->bytes_max = change.bytes_max.value_or(keyspace->bytes_max);
   keyspace->is_read_only = change.is_read_only.value_or(keyspace->is_read_only);
@@ -370,6 +317,7 @@ Result<ClusterMap> without_keyspace(const ClusterMap& map, const std::string& na
   }
   drop_data(keyspace->id, &next);
   std::erase_if(next.keyspaces, [&name](const Keyspace& each) { return each.name == name; });
+  forget_ended_losses(&next);
   narrow_unused_placements(&next);
   return next;
 }
@@ -382,6 +330,8 @@ Result<ClusterMap> with_emptied_keyspace(const ClusterMap& map, const std::strin
   drop_data(keyspace->id, &next);
   keyspace->id = new_keyspace_id(next);
   keyspace->created = next.epoch;
+  keyspace->has_loss = false;
+  forget_ended_losses(&next);
   KV_TRY(check(next));
   return next;
 }
@@ -528,6 +478,28 @@ ClusterMap with_rows_renewed(const ClusterMap& map, const std::set<PartitionKey>
   ClusterMap next = successor_of(
       map, "copies take part again: " + std::to_string(partitions.size()) + " partitions");
   for (const PartitionKey& key : partitions) row_of(&next, key).changed = next.epoch;
+  return next;
+}
+
+ClusterMap with_losses(const ClusterMap& map, const std::set<PartitionKey>& partitions,
+                       const std::set<KeyspaceId>& keyspaces) {
+  ClusterMap next = with_rows_renewed(map, partitions);
+  next.reason = "a loss is recorded in " + std::to_string(partitions.size()) + " partitions";
+  for (const PartitionKey& key : partitions)
+    std::ranges::find(next.placements, key.placement, &Placement::id)->losses[key.partition] =
+        next.epoch;
+  for (Keyspace& keyspace : next.keyspaces) keyspace.has_loss |= keyspaces.contains(keyspace.id);
+  return next;
+}
+
+ClusterMap without_losses(const ClusterMap& map, const std::map<PartitionKey, Epoch>& accepted) {
+  ClusterMap next = successor_of(map, "a loss is accepted");
+  for (Placement& placement : next.placements)
+    std::erase_if(placement.losses, [&](const auto& loss) {
+      const auto until = accepted.find({placement.id, loss.first});
+      return until != accepted.end() && loss.second <= until->second;
+    });
+  forget_ended_losses(&next);
   return next;
 }
 

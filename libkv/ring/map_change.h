@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,8 +20,8 @@
 
 namespace kv {
 
-/// A keyspace that is to be made. What is left out takes its default: N min(3, members), R and W a
-/// majority of N.
+/// A keyspace that is to be made. What is left out takes its default: N min(3, members), which
+/// rises with the hosts, and R and W a majority of N.
 struct WantedKeyspace {
   std::string name = "default";
   std::optional<uint64_t> n = {};
@@ -34,6 +35,8 @@ struct WantedKeyspace {
   KeyGroups groups = {};
   uint64_t bytes_max = 0;
   bool needs_transactions = false;  ///< It is an error unless the kind is cp.
+  /// If it is left out, an N that is given here counts as chosen. A restore has other Ns.
+  std::optional<NOrigin> n_origin = {};
 };
 
 /// Adds it to a map that is being made. Keyspaces of one N and the same counts share a table.
@@ -46,7 +49,8 @@ Result<ClusterMap> with_keyspace(const ClusterMap& map, const WantedKeyspace& wa
 
 /// A setting that is left out stays as it is. N and the counts change for all keyspaces that share
 /// the table: R and W that were a majority stay one, and R + W above N stays above it. N changes
-/// by one replica at a time (raise_copies.h, lower_copies.h).
+/// by one replica at a time (raise_copies.h, lower_copies.h), and a lower R may have to wait
+/// (quorum_change.h). An N that is named counts as chosen from then on.
 struct KeyspaceChange {
   std::optional<uint64_t> n = {};
   std::optional<uint64_t> r = {}, w = {};  ///< Numbers, or those of a Quorum.
@@ -70,6 +74,9 @@ struct KeyspaceChange {
 /// the hosts).
 Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::string& name,
                                          const KeyspaceChange& change);
+/// Gives a placement of the next map this N and these counts. Errors: invalid (too few hosts).
+Status change_n(PlacementId id, uint8_t n, const std::vector<DataCentreCount>& counts,
+                ClusterMap* map);
 /// Its data leaves the disks of all members. Errors: invalid (there is no such keyspace; a client
 /// may use no other).
 Result<ClusterMap> without_keyspace(const ClusterMap& map, const std::string& name);
@@ -121,6 +128,13 @@ ClusterMap with_purges(const ClusterMap& map, const PurgeStep& step);
 /// Changes no slot, only the rows' epochs: what was promised before counts no more, so that copies
 /// that have forgotten it take part again. REQUIRES: there are such partitions.
 ClusterMap with_rows_renewed(const ClusterMap& map, const std::set<PartitionKey>& partitions);
+
+/// Records a known loss of sloppy keyspaces (intact_replicas.h). The rows change, so that no backup
+/// reads them by an older map. REQUIRES: there are such partitions.
+ClusterMap with_losses(const ClusterMap& map, const std::set<PartitionKey>& partitions,
+                       const std::set<KeyspaceId>& keyspaces);
+/// Removes the losses of these partitions that were recorded up to the given epochs.
+ClusterMap without_losses(const ClusterMap& map, const std::map<PartitionKey, Epoch>& accepted);
 
 /// The member's kv-gossip has a new store. REQUIRES: there is such a member.
 ClusterMap with_store(const ClusterMap& map, MemberNumber member, uint64_t store_id);

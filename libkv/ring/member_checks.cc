@@ -3,26 +3,29 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
-#include "libkv/ring/lost_slots.h"
+#include "libkv/ring/intact_replicas.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
+
+namespace {
+
+IntactReplicas intact_without(const ClusterMap& map, const PartitionKey& key, MemberNumber member) {
+  return {map, key, [member](MemberNumber each) { return each != member; }};
+}
+
+}  // namespace
 
 std::set<PartitionKey> last_copies_at(const ClusterMap& map, MemberNumber member) {
   std::set<PartitionKey> partitions;
   for (const Placement& placement : map.placements) {
     if (!is_used(map, placement)) continue;
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
-      bool is_here = false, is_elsewhere = false;
-      for (const Slot& slot : placement.table[id].slots) {
-        // A successor has a whole copy from the moment that it is read.
-        for (const MemberNumber holder : {slot.owner, reader_of(slot)}) {
-          is_here = is_here || holder == member;
-          is_elsewhere = is_elsewhere || (holder != member && !map.is_dead(holder));
-        }
-      }
-      if (is_here && !is_elsewhere) partitions.insert({placement.id, id});
+      const PartitionKey key{placement.id, id};
+      const IntactReplicas with(map.row(key)->slots,
+                                [member](MemberNumber each) { return each == member; });
+      if (with.count() > 0 && intact_without(map, key, member).count() == 0) partitions.insert(key);
     }
   }
   return partitions;
@@ -57,9 +60,6 @@ Status check_given_up(const ClusterMap& map, MemberNumber member, std::set<Parti
 }
 
 std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) {
-  std::set<MemberNumber> left;
-  for (const MemberInfo& other : map.members)
-    if (other.number != member && other.state != MemberState::dead) left.insert(other.number);
   std::set<PartitionKey> partitions;
   for (const Keyspace& keyspace : map.keyspaces) {
     const Placement& placement = *map.placement(keyspace.placement);
@@ -67,8 +67,8 @@ std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) 
       const std::vector<Slot>& slots = placement.table[id].slots;
       const bool has_dead = std::ranges::any_of(
           slots, [&](const Slot& slot) { return map.is_dead(reader_of(slot)); });
-      if (has_dead && is_quorum_lost(map, keyspace, slots, left) &&
-          std::ranges::count(slots, member, reader_of) > 0)
+      if (has_dead && std::ranges::count(slots, member, reader_of) > 0 &&
+          is_write_quorum_lost(map, keyspace, intact_without(map, {placement.id, id}, member)))
         partitions.insert({placement.id, id});
     }
   }

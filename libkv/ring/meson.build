@@ -1,6 +1,8 @@
 room_sources += files(
   'cluster_map.cc',
   'cluster_map_check.cc',
+  'full_replicas.cc',
+  'intact_replicas.cc',
   'lower_copies.cc',
   'map_change.cc',
   'member_checks.cc',
@@ -12,6 +14,7 @@ room_sources += files(
   'placement_table.cc',
   'preference_list.cc',
   'proposal_check.cc',
+  'quorum_change.cc',
   'quorum_rule.cc',
   'raise_copies.cc',
   'ring_moves.cc',

@@ -41,6 +41,15 @@ ClusterMap with_revoked_keys(const ClusterMap& held, ClusterMap proposed) {
   return proposed;
 }
 
+/// A program of the previous release drops that field when it reads the map.
+void restore_n_origins(const ClusterMap& held, ClusterMap* proposed) {
+  for (Placement& placement : proposed->placements)
+    if (const Placement* before = held.placement(placement.id))
+      placement.n_origin = before->final_n() == placement.final_n() ? before->n_origin
+                           : held.release >= 8                      ? NOrigin::chosen
+                                                                    : NOrigin::unknown;
+}
+
 }  // namespace
 
 Result<ClusterMap> vetted_proposal(const ClusterMap& held, ClusterMap proposed, Release proposer) {
@@ -53,7 +62,7 @@ Result<ClusterMap> vetted_proposal(const ClusterMap& held, ClusterMap proposed, 
       return fail(ErrorKind::invalid, kTransactionsStay);
     keyspace.old_transaction_flags.reset();
   }
-  if (proposer < kOwnRelease) proposed.release = held.release;
+  if (proposer < kOwnRelease) restore_n_origins(held, &proposed);
   return with_revoked_keys(held, std::move(proposed));
 }
 

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/ring/map_change.h"
 #include "libkv/ring/map_limits.h"
 #include "libkv/ring/placement_table.h"
+#include "libkv/ring/shortage.h"
 
 namespace kv {
 
@@ -71,6 +73,14 @@ std::vector<DataCentreCount> counts_towards(const std::vector<DataCentreCount>& 
   }
   std::erase_if(counts, [](const DataCentreCount& count) { return count.copies == 0; });
   return counts;
+}
+
+uint8_t automatic_n(const ClusterMap& map, const Placement& placement) {
+  if (placement.n_origin != NOrigin::automatic || placement.final_n() >= kDefaultN ||
+      !is_used(map, placement))
+    return 0;
+  const size_t n = std::min<size_t>(kDefaultN, count_hosts(map.active_members()));
+  return n > placement.final_n() ? static_cast<uint8_t>(n) : 0;
 }
 
 Placement final_placement(Placement placement) {

@@ -23,6 +23,9 @@ namespace kv {
 Status begin_raise(PlacementId id, uint8_t n, ClusterMap* map,
                    const std::vector<DataCentreCount>& counts = {});
 
+/// Returns the N to which the placement is to rise by itself now that there are more hosts, or 0.
+uint8_t automatic_n(const ClusterMap& map, const Placement& placement);
+
 /// Returns the placement with the N and the counts that it will have. Its table stays as it is.
 Placement final_placement(Placement placement);
 

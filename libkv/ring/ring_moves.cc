@@ -5,9 +5,13 @@
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
+#include "libkv/ring/full_replicas.h"
 #include "libkv/ring/lower_copies.h"
+#include "libkv/ring/map_change.h"
 #include "libkv/ring/map_limits.h"
+#include "libkv/ring/member_checks.h"
 #include "libkv/ring/placement_table.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/raise_copies.h"
 #include "libkv/ring/row_sync.h"
 #include "libkv/ring/shortage.h"
@@ -31,6 +35,14 @@ bool moves(const PartitionRow& row) {
   return !std::ranges::all_of(row.slots, &Slot::is_stable);
 }
 
+/// Returns every member that the row lists.
+Members members_of_row(const PartitionRow& row) {
+  Members members = holders_of(row.slots);
+  members.append_range(row.fallbacks);
+  members.append_range(row.leaving);
+  return members;
+}
+
 /// The slot moves, and its owner, who is still read, is to have it again.
 bool is_in_vain(const Slot& slot, const Members& wanted) {
   return slot.stage == SlotStage::write_both && contains(wanted, slot.owner) &&
@@ -50,9 +62,7 @@ class NextRing {
 
   /// Members that the row ceases to list are leaving it, unless they are dead.
   void change(PartitionRow* row, std::vector<Slot> slots, Members fallbacks) const {
-    Members before = holders_of(row->slots);
-    before.insert(before.end(), row->fallbacks.begin(), row->fallbacks.end());
-    before.insert(before.end(), row->leaving.begin(), row->leaving.end());
+    const Members before = members_of_row(*row);
     row->slots = std::move(slots);
     row->fallbacks = std::move(fallbacks);
     row->changed = next_.epoch;
@@ -100,14 +110,20 @@ class Steps final : private NextRing {
         if (!row->leaving.empty()) let_go(key, row);
         if (moves(*row)) step(key, row);
       }
-      if (placement.target_n == 0) continue;
-      raise(&placement);
-      lower(&placement);
+      if (placement.target_n != 0) {
+        raise(&placement);
+        lower(&placement);
+      }
+      const uint8_t n = automatic_n(map_, placement);
+      if (n != 0 && !has_full_owner(placement) && change_n(placement.id, n, {}, &next_))
+        count("automatic raises of N");
     }
+    const bool awaits_quorums = change_quorums();
     follow_with_voters();
     let_members_go();
     RingStep step = finish(waiting_);
     step.is_urgent = is_urgent_;
+    step.awaits_quorums = awaits_quorums;
     return step;
   }
 
@@ -115,10 +131,46 @@ class Steps final : private NextRing {
   /// It holds the present map durably.
   bool holds_map(MemberNumber member) const { return words_.count(member) != 0; }
 
-  /// A step waits for every owner: one with two slots must not be away.
+  bool has_full_owner(const Placement& placement) const {
+    return std::ranges::any_of(placement.table, [this](const PartitionRow& row) {
+      return std::ranges::any_of(row.slots,
+                                 [this](const Slot& slot) { return full_.contains(slot.owner); });
+    });
+  }
+
+  /// Returns true if some keyspace's pending quorums have to wait.
+  bool change_quorums() {
+    bool waits = false;
+    for (Keyspace& keyspace : next_.keyspaces) {
+      if (!keyspace.pending) continue;
+      const Placement& placement = *map_.placement(keyspace.placement);
+      bool is_due = placement.target_n == 0 && next_.placement(placement.id)->target_n == 0;
+      for (PartitionId id = 0; is_due && id < placement.table.size(); ++id) {
+        const PartitionKey key{placement.id, id};
+        is_due = keyspace.awaits_hints()
+                     ? has_no_hints(key)
+                     : !moves(placement.table[id]) && is_in_sync(map_, key, words_);
+      }
+      waits |= !is_due;
+      if (!is_due) continue;
+      advance_quorums(&keyspace, &next_);
+      count("steps of changing quorums");
+    }
+    return waits;
+  }
+
+  bool has_no_hints(const PartitionKey& key) const {
+    return std::ranges::all_of(members_of_row(*map_.row(key)), [&](MemberNumber member) {
+      return map_.is_dead(member) || (holds_map(member) && !words_.at(member).hints.contains(key));
+    });
+  }
+
+  /// A step waits for every owner, because one with two slots must not be away. It also waits while
+  /// one is full, because the next W may need that one.
   void raise(Placement* placement) {
     if (!is_ready_for_step(map_, *map_.placement(placement->id)) || map_.moves_paused) return;
     const bool is_last = placement->n == placement->target_n;
+    if (!is_last && has_full_owner(*placement)) return;
     for (const PartitionRow& row : placement->table)
       for (const Slot& slot : row.slots)
         if (!is_last && !holds_map(slot.owner)) return;
@@ -154,8 +206,17 @@ class Steps final : private NextRing {
     std::vector<Slot> slots = row->slots;
     Members fallbacks = row->fallbacks;
     Members free;
+    // The quorums of two steps need not overlap, so slots that move together take turns.
+    const bool takes_turns = std::ranges::count_if(slots, &Slot::successor) > 1;
+    const auto is_current = [this](MemberNumber each) {
+      return map_.is_dead(each) || holds_map(each);
+    };
+    if (takes_turns && !std::ranges::all_of(holders_of(slots), is_current)) {
+      ++waiting_;
+      return;
+    }
     for (Slot& slot : slots) {
-      if (slot.successor == 0) continue;
+      if (slot.successor == 0 || slots != row->slots) continue;
       const Slot before = slot;
       slot = next_of(key, *row, slot);
       if (slot == before) ++waiting_;
@@ -172,8 +233,11 @@ class Steps final : private NextRing {
     const bool reads_new = slot.stage == SlotStage::read_new;
     const bool is_cancelled_raise =
         map_.placement(key.placement)->is_falling() && has_two_slots(row, slot.owner) && !reads_new;
+    // Even a member that leaves takes over from a dead one, unless it cannot be filled.
+    const bool is_needed =
+        map_.is_dead(slot.owner) && (reads_new || !full_.contains(slot.successor));
     const bool undone = map_.is_dead(slot.successor) || is_cancelled_raise ||
-                        (!is_active(slot.successor) && !map_.is_dead(slot.owner));
+                        (!is_active(slot.successor) && !is_needed);
     if (undone && reads_new && !KV_PLANTED(undo_at_once)) {
       count("slots read at their owner again");
       return {slot.owner, slot.successor, SlotStage::write_both};
@@ -241,6 +305,7 @@ class Steps final : private NextRing {
   }
 
   const MoveWords& words_;
+  const FullMembers full_ = full_members(words_);
   size_t waiting_ = 0;
   bool is_urgent_ = false;
 };
@@ -248,18 +313,25 @@ class Steps final : private NextRing {
 /// TowardsPlan makes the changes that lead to the table of the present members.
 class TowardsPlan final : private NextRing {
  public:
-  TowardsPlan(const ClusterMap& map, const std::set<MemberNumber>& ready)
-      : NextRing(map), ready_(ready) {}
+  TowardsPlan(const ClusterMap& map, const std::set<MemberNumber>& ready, const FullMembers& full)
+      : NextRing(map), ready_(ready), full_(full) {
+    std::ranges::set_difference(ready, full, std::inserter(receivers_, receivers_.end()));
+  }
 
   RingStep begin() {
     if (map_.moves_paused) return {};
     for (Placement& placement : next_.placements) {
-      if (placement.is_falling()) continue;
-      const auto plan = compute_table_with_the_dead(map_, placement, owners_of(placement));
+      const bool falls = placement.is_falling();
+      if (falls && full_.empty()) continue;
+      const auto plan = compute_table_with_the_dead(
+          map_, falls ? final_placement(placement) : placement, owners_of(placement));
       // Too few are left to take over: it stays as it is until there are more.
       if (!plan) continue;
-      for (PartitionId id = 0; id < placement.table.size(); ++id)
-        if (!moves(placement.table[id])) lead(&placement.table[id], plan->table[id]);
+      for (PartitionId id = 0; id < placement.table.size(); ++id) {
+        PartitionRow* row = &placement.table[id];
+        if (!falls && !moves(*row)) lead(row, plan->table[id]);
+        if (!full_.empty()) relieve(placement, row, plan->table[id]);
+      }
     }
     return finish(0);
   }
@@ -329,7 +401,7 @@ class TowardsPlan final : private NextRing {
     const Members present = holders_of(row->slots);
     const auto leavers = pair(present, holders_of(wanted.slots));
     const auto first = std::find_if(leavers.begin(), leavers.end(), [&](const auto& each) {
-      return ready_.count(each.first) != 0 && slots_on_host_of(each.first, *row) <= 1;
+      return receivers_.contains(each.first) && slots_on_host_of(each.first, *row) <= 1;
     });
     if (!leavers.empty() && first == leavers.end()) return;
     std::vector<Slot> slots;
@@ -347,6 +419,21 @@ class TowardsPlan final : private NextRing {
     if (slots == row->slots && fallbacks == row->fallbacks) return;
     count(leavers.empty() ? "rows put in order" : "moves begun");
     change(row, std::move(slots), std::move(fallbacks));
+  }
+
+  /// Moves the full replicas that are in the way, and that the `wanted` row does not keep.
+  void relieve(const Placement& placement, PartitionRow* row, const PartitionRow& wanted) {
+    for (const size_t index : full_slots_in_the_way(map_, placement, *row, full_)) {
+      std::vector<Slot> slots = row->slots;
+      if (contains(holders_of(wanted.slots), slots[index].owner)) continue;
+      const MemberNumber successor = relief_for(map_, *row, slots[index], wanted, receivers_);
+      if (successor == 0) continue;
+      slots[index] = {slots[index].owner, successor, SlotStage::write_both};
+      Members fallbacks = row->fallbacks;
+      std::erase(fallbacks, successor);
+      count("moves begun");
+      change(row, std::move(slots), std::move(fallbacks));
+    }
   }
 
   /// While N rises, a member may have two slots of a row. A newcomer on its host must wait until
@@ -396,20 +483,30 @@ class TowardsPlan final : private NextRing {
   }
 
   const std::set<MemberNumber>& ready_;
+  const FullMembers& full_;
+  std::set<MemberNumber> receivers_;  // These are ready, and not full.
 };
 
 }  // namespace
+
+FullMembers full_members(const MoveWords& words) {
+  FullMembers full;
+  for (const auto& [member, word] : words)
+    if (word.is_full) full.insert(member);
+  return full;
+}
 
 RingStep take_steps(const ClusterMap& map, const MoveWords& words) {
   return Steps(map, words).take();
 }
 
-RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready) {
-  return TowardsPlan(map, ready).begin();
+RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready,
+                     const FullMembers& full) {
+  return TowardsPlan(map, ready, full).begin();
 }
 
 RingStep turn_back_moves(const ClusterMap& map, const std::set<MemberNumber>& ready) {
-  return TowardsPlan(map, ready).turn_back();
+  return TowardsPlan(map, ready, {}).turn_back();
 }
 
 namespace {
@@ -437,8 +534,15 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
   MovePlan plan;
   for (const MemberInfo& member : map.members) plan.slots[member.number] = 0;
   for (const Placement& placement : map.placements) {
-    KV_ASSIGN(const PlacementPlan table,
-              compute_table_with_the_dead(map, final_placement(placement), owners));
+    Placement target = final_placement(placement);
+    if (const uint8_t n = automatic_n(map, placement); n != 0) {
+      plan.warnings.push_back("N of keyspace " + keyspaces_in(map, {{placement.id, 0}}) +
+                              " rises from " + std::to_string(target.n) + " to " +
+                              std::to_string(n) +
+                              ", because nobody has chosen it: kv-keyspace alter --n sets another");
+      target.n = n;
+    }
+    KV_ASSIGN(const PlacementPlan table, compute_table_with_the_dead(map, target, owners));
     plan.slots_moved += table.slots_moved;
     // The balance of a table with dead members means nothing.
     const std::string lack = shortage_text(map, placement);
@@ -485,9 +589,7 @@ std::map<MemberNumber, size_t> copies_begun(const ClusterMap& map) {
 bool is_listed(const ClusterMap& map, MemberNumber member) {
   for (const Placement& placement : map.placements)
     for (const PartitionRow& row : placement.table)
-      if (contains(holders_of(row.slots), member) || contains(row.fallbacks, member) ||
-          contains(row.leaving, member))
-        return true;
+      if (contains(members_of_row(row), member)) return true;
   return false;
 }
 
@@ -498,7 +600,10 @@ bool is_at_rest(const ClusterMap& map) {
     all.insert(member.number);
   }
   for (const Placement& placement : map.placements)
-    if (placement.target_n != 0) return false;
+    if (placement.target_n != 0 || automatic_n(map, placement) != 0) return false;
+  if (std::ranges::any_of(map.keyspaces,
+                          [](const Keyspace& each) { return each.pending.has_value(); }))
+    return false;
   const MovesLeft left = moves_left(map);
   if (left.slots + left.leaving != 0) return false;
   if (!map.moves_paused) return !begin_moves(map, all).next;

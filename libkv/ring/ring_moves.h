@@ -13,7 +13,7 @@
 //
 // A move is undone by the same steps backwards, where its successor leaves or is dead, or where the
 // present members' table gives the slot back to its owner. A row begins one move at a time, so that
-// the other slots can take what this one cannot.
+// the other slots can take what this one cannot. The exception is in full_replicas.h.
 //
 // Pure. The members' answers come from kv-nodes (repair/machines/mover.h).
 #pragma once
@@ -33,28 +33,36 @@ namespace kv {
 struct MoveWord {
   /// Its replicas that a step waits for, and that are not in sync yet, or are not whole.
   std::set<PartitionKey> filling;
-  std::set<PartitionKey> hints;  ///< It leaves these, and still has hints.
+  std::set<PartitionKey> hints;  ///< It has hints there that a step waits for.
   /// Its copies with linearizable keys that had lost something: not level yet, and those that wait
   /// for a change of their row to take part in rounds again. While N falls, `silent` also has ap
   /// copies, and those that are compared again after that change.
   std::set<PartitionKey> silent, returning;
+  bool is_full = false;  ///< Its disk takes no new values.
 };
 /// Members that did not answer are missing.
 using MoveWords = std::map<MemberNumber, MoveWord>;
+
+using FullMembers = std::set<MemberNumber>;
+FullMembers full_members(const MoveWords& words);
 
 struct RingStep {
   std::optional<ClusterMap> next;  ///< None: no step is due.
   size_t waiting = 0;      ///< Slots and leaving members that somebody's word is missing for.
   bool is_urgent = false;  ///< A row steps back from a drop. Its quorums may be unmet until then.
+  /// A change of quorums waits for the members. Other steps must not wait for that.
+  bool awaits_quorums = false;
 };
 
 /// Takes the steps that are due of moves that have begun; lets members go that have nothing left,
-/// voters follow the members, and N change by the next step (raise_copies.h, lower_copies.h).
+/// voters follow the members, and N and the quorums change by the next step (raise_copies.h,
+/// lower_copies.h, quorum_change.h).
 RingStep take_steps(const ClusterMap& map, const MoveWords& words);
 
 /// Begins what leads to the table that the present members are to have (placement_table.h). Nobody
-/// who is not in `ready` is given anything new.
-RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready);
+/// who is full or not in `ready` is given anything new.
+RingStep begin_moves(const ClusterMap& map, const std::set<MemberNumber>& ready,
+                     const FullMembers& full = {});
 
 /// Ends moves that would only be followed by moves back, as members have changed since they began.
 /// Those that are read at their successor already come to their end.
@@ -67,6 +75,7 @@ struct MovePlan {
   std::vector<Placement> placements;     ///< As they are, with who is to take over each slot.
   std::vector<std::string> warnings;
 };
+/// It includes the raises of N that are due by themselves, each with a warning.
 /// A placement that lacks hosts gets a warning, and dead members keep the slots that nobody can
 /// take (shortage.h). Errors: invalid (the members that stay are too few even so).
 Result<MovePlan> plan_moves(const ClusterMap& map);

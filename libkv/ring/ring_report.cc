@@ -36,10 +36,11 @@ Report report_of_placements(const std::vector<Placement>& placements) {
                       .set("leaving", report_of_members(row.leaving))
                       .set("changed", row.changed));
     }
-    report.append(Report::object()
-                      .set("placement", placement.id)
-                      .set("n", placement.n)
-                      .set("rows", std::move(rows)));
+    Report table = Report::object().set("placement", placement.id).set("n", placement.n);
+    table.set("rows", std::move(rows));
+    for (const auto& [partition, epoch] : placement.losses)
+      table["losses"].append(Report::object().set("partition", partition).set("epoch", epoch));
+    report.append(std::move(table));
   }
   return report;
 }
@@ -59,6 +60,18 @@ std::string change_of_n_text(const ClusterMap& map, const Placement& placement) 
   return "N of keyspace " + keyspaces_in(map, {{placement.id, 0}}) + " is " +
          std::to_string(placement.n) + course + "; " + std::to_string(ready) + " of " +
          std::to_string(placement.table.size()) + " partitions are ready for the next step";
+}
+
+std::string pending_quorums_text(const Keyspace& keyspace) {
+  const std::string condition =
+      std::string(keyspace.awaits_hints() ? "the hints are handed off and " : "") +
+      "the replicas are in sync";
+  if (!keyspace.pending->r)
+    return "the new settings of keyspace " + keyspace.name + " cover its earlier writes once " +
+           condition;
+  return "keyspace " + keyspace.name + " gets R=" + to_string(keyspace.wanted_r()) + " once " +
+         condition + ", and uses R=" + to_string(QuorumSetting{keyspace.r, keyspace.r_quorum}) +
+         " until then";
 }
 
 }  // namespace kv

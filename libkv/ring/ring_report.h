@@ -14,7 +14,7 @@ Report report_of_members(const std::vector<MemberNumber>& members);
 
 /// [{placement, n, rows: [{partition, slots: [{owner, successor}], fallbacks, leaving, changed}]}];
 /// a slot that does not move has no successor. One that is being dropped has `dropping` and
-/// `is_read`.
+/// `is_read`. A placement with recorded losses has `losses: [{partition, epoch}]`.
 Report report_of_placements(const std::vector<Placement>& placements);
 
 /// [{placement, partition}]
@@ -29,5 +29,9 @@ Report report_of_partitions(const Partitions& partitions) {
 /// Returns `N of keyspace carts is 5, and falls to 3; 40 of 64 partitions are ready for the next
 /// step`. REQUIRES: the placement has a target.
 std::string change_of_n_text(const ClusterMap& map, const Placement& placement);
+
+/// Returns `keyspace carts gets R=1 once the replicas are in sync, and uses R=2 until then`.
+/// REQUIRES: the keyspace has pending quorums.
+std::string pending_quorums_text(const Keyspace& keyspace);
 
 }  // namespace kv

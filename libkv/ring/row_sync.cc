@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/raise_copies.h"
 
 namespace kv {
@@ -20,20 +21,27 @@ const Slot* slot_awaiting_sync(const ClusterMap& map, const PartitionRow& row) {
   return found != row.slots.end() ? &*found : nullptr;
 }
 
-bool must_sync(const ClusterMap& map, const PartitionRow& row, MemberNumber member) {
+bool must_sync(const ClusterMap& map, const PartitionKey& key, MemberNumber member) {
+  const PartitionRow& row = *map.row(key);
   const auto stays = [member](const Slot& slot) {
     return slot.owner == member && slot.is_stable();
   };
-  return std::ranges::any_of(row.slots, stays) && slot_awaiting_sync(map, row) != nullptr &&
-         !KV_PLANTED(drop_unsynced);
+  if (std::ranges::none_of(row.slots, stays)) return false;
+  if (std::ranges::all_of(row.slots, &Slot::is_stable)) return awaits_sync(map, key.placement);
+  return slot_awaiting_sync(map, row) != nullptr && !KV_PLANTED(drop_unsynced);
 }
 
 bool is_in_sync(const ClusterMap& map, const PartitionKey& key, const MoveWords& words) {
-  return std::ranges::all_of(map.row(key)->slots, [&](const Slot& slot) {
-    const auto word = words.find(slot.owner);
-    if (map.is_dead(slot.owner)) return true;
+  const auto is_done = [&](MemberNumber member, bool is_given_up) {
+    const auto word = words.find(member);
     return word != words.end() &&
-           (slot.stage == SlotStage::drop_unread || !word->second.filling.contains(key));
+           (!word->second.filling.contains(key) || (is_given_up && word->second.is_full));
+  };
+  return std::ranges::all_of(map.row(key)->slots, [&](const Slot& slot) {
+    if (slot.stage == SlotStage::write_both && !is_done(slot.successor, false)) return false;
+    if (map.is_dead(slot.owner)) return true;
+    if (slot.stage == SlotStage::drop_unread) return words.contains(slot.owner);
+    return is_done(slot.owner, !slot.is_stable());
   });
 }
 

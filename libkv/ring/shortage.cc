@@ -11,7 +11,14 @@ namespace kv {
 
 namespace {
 
-/// `dc`: null for all data centres.
+size_t hosts_missing(const Placement& placement, const std::vector<MemberInfo>& owners) {
+  size_t hosts = 0;
+  for (const Shortage& shortage : shortages(placement, owners)) hosts += shortage.hosts;
+  return hosts;
+}
+
+}  // namespace
+
 size_t count_hosts(const std::vector<MemberInfo>& owners, const std::string* dc) {
   std::set<std::pair<std::string, std::string>> named;
   size_t unnamed = 0;
@@ -22,14 +29,6 @@ size_t count_hosts(const std::vector<MemberInfo>& owners, const std::string* dc)
   }
   return named.size() + unnamed;
 }
-
-size_t hosts_missing(const Placement& placement, const std::vector<MemberInfo>& owners) {
-  size_t hosts = 0;
-  for (const Shortage& shortage : shortages(placement, owners)) hosts += shortage.hosts;
-  return hosts;
-}
-
-}  // namespace
 
 std::vector<Shortage> shortages(const Placement& placement, const std::vector<MemberInfo>& owners) {
   std::vector<Shortage> found;

@@ -16,6 +16,9 @@ struct Shortage {
   size_t hosts = 0;
 };
 
+/// Returns how many hosts can hold replicas: in one data centre, or in all if `dc` is null.
+size_t count_hosts(const std::vector<MemberInfo>& owners, const std::string* dc = nullptr);
+
 /// Returns how many more hosts the placement needs than `owners` have, for its present N.
 std::vector<Shortage> shortages(const Placement& placement, const std::vector<MemberInfo>& owners);
 

@@ -3,11 +3,14 @@
 #include <algorithm>
 
 #include "libkv/command/admin/long_wait.h"
+#include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/findings.h"
 #include "libkv/command/status/known_losses.h"
+#include "libkv/frontend/answers.h"
+#include "libkv/ring/map_change.h"
 
 namespace kv {
 
@@ -59,16 +62,39 @@ bool runs(const MemberSurvey* member, const char* daemon) {
   return status != nullptr && status->find("error") == nullptr;
 }
 
-/// Sends a verb to a member's coordinator, and fails if a daemon behind it has refused.
-Status ask_member(Session& session, const MemberSurvey& member, const char* verb,
-                  Report arguments) {
-  const std::string name = "member " + std::to_string(member.member);
-  const auto answers = ask_each(session.client(), {{member.endpoint, verb, std::move(arguments)}},
-                                session.settings().timeout);
-  if (!answers[0]) return fail(answers[0].error().kind, name + ": " + answers[0].error().what);
-  for (const auto& [daemon, answer] : answers[0]->members())
-    if (answer.find("error") != nullptr)
-      return fail(ErrorKind::unavailable, name + ": " + text_at(answer, {"detail"}));
+/// Has a member's coordinator pass a verb on to its daemons. Errors: unknown, unless it is certain
+/// that none of them has acted. Its text then begins with `doubt`.
+Status ask_member(Session& session, const MemberSurvey& member, const char* verb, Report arguments,
+                  const std::string& doubt) {
+  const std::string name = "member " + std::to_string(member.member) + ": ";
+  KV_ASSIGN(const msg::Told told,
+            ask_for_change(session.client(), {member.endpoint, verb, std::move(arguments)},
+                           session.settings().timeout, doubt));
+  if (told.answer != Answer::ok) {
+    const Error error = error_of_change(told.answer, told.detail);
+    return fail(error.kind, name + error.what);
+  }
+  std::string failure;
+  bool may_have_acted = false;
+  for (const auto& [daemon, answer] : told.report.members()) {
+    if (daemon == "member" || daemon == "epoch") continue;
+    // A coordinator reports a daemon's silence as unavailable. The daemons' refusals are others.
+    const std::string error = text_at(answer, {"error"});
+    may_have_acted |= error.empty() || error == to_string(Answer::unavailable);
+    if (!error.empty()) failure = name + text_at(answer, {"detail"});
+  }
+  if (failure.empty()) return {};
+  return may_have_acted ? fail(ErrorKind::unknown, doubt + ": " + failure)
+                        : fail(ErrorKind::unavailable, failure);
+}
+
+/// Removes the map's records of the accepted losses.
+Status remove_records(Session& session, const std::map<PartitionKey, Epoch>& accepted,
+                      const Messages& messages) {
+  KV_ASSIGN(HeldMap held, held_map(session));
+  if (without_losses(held.map, accepted).placements == held.map.placements) return {};
+  KV_TRY(change_map(session, std::move(held), messages,
+                    [&](const ClusterMap& map) { return without_losses(map, accepted); }));
   return {};
 }
 
@@ -85,13 +111,6 @@ Status check_holders_run(const ClusterSurvey& found, const KnownLosses& losses) 
                   name + "'s start is not confirmed by the voters yet: kv-status says why");
   }
   return {};
-}
-
-std::set<PartitionKey> partitions_of(const KnownLosses& losses) {
-  std::set<PartitionKey> all = losses.all_copies;
-  all.insert(losses.quorum.begin(), losses.quorum.end());
-  all.insert(losses.blocks.begin(), losses.blocks.end());
-  return all;
 }
 
 /// Returns the argument of accept-loss for one member: its copies that have lost data.
@@ -187,35 +206,57 @@ Status accept_loss_in(Session& session, const std::set<PartitionKey>& agreed,
                 "another replica has lost data, or a kv-node has restarted, since the loss was "
                 "shown, so nothing was accepted; kv-status shows the present loss");
   const KnownLosses losses = known_losses(found);
-  std::set<PartitionKey> partitions = partitions_of(losses);
+  std::set<PartitionKey> partitions = losses.partitions();
   std::erase_if(partitions, [&agreed](const PartitionKey& key) { return !agreed.contains(key); });
   if (partitions.empty()) return {};
   KV_TRY(check_holders_run(found, losses));
-  for (const MemberNumber holder : losses.holders) {
-    Report consents = consents_for(holder, found, losses, partitions);
-    if (consents.elements().empty()) continue;
-    KV_TRY(ask_member(session, *find_member(found, holder), "accept-loss", std::move(consents)));
-  }
-  return wait_until_counted(session, partitions, found, messages);
+  // A loss that was shown while its replicas refilled may be recorded until they have ended.
+  std::map<PartitionKey, Epoch> accepted;
+  for (const PartitionKey& key : partitions) accepted[key] = number_at(shown.ring, {"epoch"});
+  for (const Copy& copy : refilling_copies(shown, true))
+    if (partitions.contains(partition_of(copy))) accepted[partition_of(copy)] = ~Epoch{0};
+
+  const std::string doubt = "the loss may have been accepted, at least in part";
+  bool has_changed = false;
+  const auto accept = [&]() -> Status {
+    for (const MemberNumber holder : losses.holders) {
+      Report consents = consents_for(holder, found, losses, partitions);
+      if (consents.elements().empty()) continue;
+      KV_TRY(ask_member(session, *find_member(found, holder), "accept-loss", std::move(consents),
+                        doubt));
+      has_changed = true;
+    }
+    KV_TRY(remove_records(session, accepted, messages));
+    if (!has_changed) return {};
+    KV_TRY(wait_until_counted(session, partitions, found, messages));
+    return remove_records(session, accepted, messages);
+  };
+  const Status status = accept();
+  if (status || !has_changed || status.error().kind == ErrorKind::unknown) return status;
+  return fail(ErrorKind::unknown, doubt + ": " + status.error().what);
 }
 
 Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
                              const Messages& messages) {
   KV_ASSIGN(const ClusterSurvey found, survey_after_verdicts(session));
   const KnownLosses losses = known_losses(found);
-  if (losses.empty()) {
+  if (losses.partitions().empty()) {
     messages.say("no loss is known to the members that answer: there is nothing to accept");
     return ExitCode::done;
   }
   std::string text;
   Report list = Report::array();
   for (const std::string& loss : describe(losses, found)) text += loss + "\n";
-  for (const PartitionKey& key : partitions_of(losses))
+  for (const PartitionKey& key : losses.partitions())
     list.append(Report::object().set("placement", key.placement).set("partition", key.partition));
-  text +=
-      "What these copies hold now will count as whole. Keys that they lack are given up, and keys "
-      "that an old directory has may have old values or return after a delete.\n"
-      "If a member runs without its data directory, put that back and restart the member first.\n";
+  text += losses.holders.empty()
+              ? "The writes that only the lost replicas had are given up, and backups count as "
+                "complete again.\n"
+              : "What these copies hold now will count as whole. Keys that they lack are given up, "
+                "and keys "
+                "that an old directory has may have old values or return after a delete.\n"
+                "If a member runs without its data directory, put that back and restart the member "
+                "first.\n";
   const ExitCode shown =
       print(messages,
             options.json ? json_line(Report::object().set("partitions", std::move(list))) : text);
@@ -223,9 +264,11 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
   KV_TRY(check_holders_run(found, losses));
   KV_ASSIGN(const bool agreed, is_agreed(options.yes, messages));
   if (!agreed) return ExitCode::no;
-  KV_TRY(accept_loss_in(session, partitions_of(losses), found, number_at(found.ring, {"epoch"}),
+  KV_TRY(accept_loss_in(session, losses.partitions(), found, number_at(found.ring, {"epoch"}),
                         messages));
-  messages.say("the loss is accepted, and these partitions serve all requests again");
+  messages.say(losses.stops_requests
+                   ? "the loss is accepted, and these partitions serve all requests again"
+                   : "the loss is accepted");
   return ExitCode::done;
 }
 
@@ -245,7 +288,8 @@ Result<ExitCode> vouch(Session& session, MemberNumber member, const MemberOption
   if (!agreed) return ExitCode::no;
   KV_ASSIGN(const ClusterSurvey now, survey_of(session));
   KV_TRY(check_needs_vouching(now, member));
-  KV_TRY(ask_member(session, *find_member(now, member), "vouch", Report()));
+  KV_TRY(ask_member(session, *find_member(now, member), "vouch", Report(),
+                    "member " + std::to_string(member) + " may count now, which kv-status shows"));
   messages.say("member " + std::to_string(member) +
                " counts now; requests that need more replicas than are running still fail");
   return ExitCode::done;

@@ -11,6 +11,9 @@
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/metrics_text.h"
+#include "libkv/command/status/remedies.h"
+#include "libkv/ring/full_replicas.h"
+#include "libkv/ring/ring_report.h"
 
 namespace kv {
 
@@ -32,16 +35,19 @@ std::map<std::string, uint64_t> sizes_of_keyspaces(Session& session,
   }
 }
 
-/// Returns true if gets will meet all later puts, but need not meet the earlier ones.
-bool may_miss_earlier_puts(const ClusterMap& map, const ClusterMap& next,
-                           const AlterOptions& options) {
-  const Keyspace &before = *map.keyspace(options.name), &after = *next.keyspace(options.name);
-  const int n = next.placement(after.placement)->final_n();
-  const int dropped = std::max(0, map.placement(before.placement)->final_n() - n);
-  const bool reads_fewer = (options.change.r || options.change.w) &&
-                           n <= map.placement(before.placement)->final_n() &&
-                           after.final_r() + std::max(1, before.final_w() - dropped) <= n;
-  return after.final_r() + after.final_w() > n && (reads_fewer || (after.strict && !before.strict));
+/// Refuses a change of replicas that could not end, because a full disk cannot be brought in sync.
+Status check_disks_have_space(Session& session, const ClusterMap& next, const std::string& name) {
+  KV_ASSIGN(const ClusterSurvey found,
+            survey(session.client(), session.clock(),
+                   {.timeout = session.settings().timeout, .unheard_timeout = 200ms}));
+  const std::set<MemberNumber> needed = full_members_needed(
+      next, *next.placement(next.keyspace(name)->placement), full_members(found));
+  if (needed.empty()) return {};
+  return fail(ErrorKind::invalid,
+              "this change must bring the replicas on " +
+                  members_text({needed.begin(), needed.end()}) +
+                  " in sync, and their disk is full: first free space there, or move them "
+                  "elsewhere with kv-member remove or replace");
 }
 
 /// Returns the next map, unless the change would do more there than its plan for `shown` has said.
@@ -49,7 +55,7 @@ Result<ClusterMap> apply_as_shown(const ClusterMap& map, const ClusterMap& shown
                                   const AlterOptions& options) {
   const std::string& name = options.name;
   KV_ASSIGN(ClusterMap next, with_changed_keyspace(map, name, options.change));
-  if (!changes_replicas(map, next, name)) return next;
+  if (!affects_placement(map, next, name)) return next;
   const auto was_shown = [&](const std::string& other) {
     return shown.keyspace(other) != nullptr &&
            shown.keyspace(other)->placement == map.keyspace(name)->placement;
@@ -79,7 +85,8 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
     KV_TRY(check_releases(session.client(), session.clock(), session.settings().timeout));
   if (!next) return fail(next.error());
   const bool moves_replicas = changes_replicas(held.map, *next, name);
-  if (moves_replicas || options.dry_run) {
+  if (moves_replicas) KV_TRY(check_disks_have_space(session, *next, name));
+  if (affects_placement(held.map, *next, name) || options.dry_run) {
     KV_ASSIGN(const Report plan, plan_of_alter(session, held.map, *next, name));
     const std::string text = keyspace_plan_text(plan);
     if (options.dry_run) return print(messages, options.json ? json_line(plan) : text);
@@ -89,10 +96,11 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
               is_agreed(options.yes || !flag_at(plan, {"needs_confirmation"}), messages));
     if (!agreed) return ExitCode::no;
   }
-  KV_ASSIGN(const MapChanged changed,
-            change_map(session, held, messages, [&](const ClusterMap& map) {
-              return apply_as_shown(map, held.map, options);
-            }));
+  KV_ASSIGN(
+      const MapChanged changed,
+      propose_in_order(
+          session, held, name, options.change,
+          [&](const ClusterMap& map) { return apply_as_shown(map, held.map, options); }, messages));
   if (options.wait) {
     const ClusterMap moved = wait_until_moved(session, changed.epoch, messages);
     if (moved.keyspace(name) == nullptr || changes_replicas(*next, moved, name))
@@ -103,10 +111,8 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
         "the replicas change in the background: kv-status and kv-ring show the progress, and "
         "kv-wait --settled waits for it");
   }
-  if (may_miss_earlier_puts(held.map, *next, options))
-    messages.say(
-        "gets may miss puts from before this change until the replicas are equal: kv-wait "
-        "--settled waits for that");
+  if (const Keyspace& altered = *next->keyspace(name); altered.pending && !options.wait)
+    messages.say(pending_quorums_text(altered) + ": kv-wait --settled waits for that");
   KV_ASSIGN(const Report keyspace, changed_keyspace(session, name, options.change, changed));
   return print(messages, options.json ? json_line(keyspace)
                                       : keyspaces_text(Report::array().append(keyspace)));

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "libkv/cli/units.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/zmtp/key_pair.h"
 
 namespace kv {
@@ -43,11 +44,6 @@ std::string counts_by_data_centre(const std::vector<DataCentreCount>& counts) {
   return sorted_list(words, "none");
 }
 
-std::string quorum_or_number(const std::optional<Quorum>& quorum, uint8_t number) {
-  if (!quorum) return std::to_string(number);
-  return quorum == Quorum::each ? "each-quorum" : "local-quorum";
-}
-
 std::string key_groups_text(const KeyGroups& groups) {
   return groups.any() ? std::to_string(groups.fields) + " × '" + groups.separator + "'" : "none";
 }
@@ -68,16 +64,18 @@ Status check_same_keyspace(const ClusterMap& map, const WantedKeyspace& wanted) 
     list.compare("--placement", counts_by_data_centre(counts),
                  counts_by_data_centre(wanted.counts));
   if (wanted.r || wanted.w) {
-    // The words "quorum" and "all" become numbers in the map.
-    KeyspaceChange change;
-    change.r = wanted.r;
-    change.w = wanted.w;
-    KV_ASSIGN(const ClusterMap changed, with_changed_keyspace(map, wanted.name, change));
-    const Keyspace& other = *changed.keyspace(wanted.name);
-    list.compare("--r", quorum_or_number(present.r_quorum, present.final_r()),
-                 quorum_or_number(other.r_quorum, other.final_r()));
-    list.compare("--w", quorum_or_number(present.w_quorum, present.final_w()),
-                 quorum_or_number(other.w_quorum, other.final_w()));
+    const auto compare = [&](const char* option, char letter, const QuorumSetting& setting,
+                             const std::optional<uint64_t>& asked) -> Status {
+      KV_ASSIGN(const QuorumSetting other,
+                asked ? quorum_setting(letter, *asked, placement.final_n()) : setting);
+      list.compare(option, to_string(setting), to_string(other));
+      return {};
+    };
+    if (present.kind == KeyspaceKind::cp)
+      return fail(ErrorKind::invalid,
+                  "keyspace " + wanted.name + " exists, and is cp, so it has no R and W");
+    KV_TRY(compare("--r", 'R', present.wanted_r(), wanted.r));
+    KV_TRY(compare("--w", 'W', present.wanted_w(), wanted.w));
   }
   list.compare("--strict", present.strict, wanted.strict);
   list.compare("--lww", present.last_write_wins, wanted.last_write_wins);

@@ -7,8 +7,10 @@
 #include "libkv/cli/units.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/text_table.h"
+#include "libkv/ring/intact_replicas.h"
 #include "libkv/ring/quorum_rule.h"
 #include "libkv/ring/raise_copies.h"
+#include "libkv/ring/ring_report.h"
 #include "libkv/ring/shortage.h"
 
 namespace kv {
@@ -44,10 +46,10 @@ void limit_by_row(const ClusterMap& map, const Keyspace& keyspace, const Partiti
                   Tolerance* tolerance) {
   unsigned living = 0;
   std::map<std::string, unsigned> slots_by_dc;
+  const IntactReplicas intact(row.slots, [&map](MemberNumber each) { return !map.is_dead(each); });
   for (size_t i = 0; i < row.slots.size(); ++i) {
-    const MemberInfo& member = *map.member(reader_of(row.slots[i]));
-    slots_by_dc[member.labels.dc] |= 1U << i;
-    if (member.state != MemberState::dead) living |= 1U << i;
+    slots_by_dc[map.member(reader_of(row.slots[i]))->labels.dc] |= 1U << i;
+    if (intact.holder(i) != 0) living |= 1U << i;
   }
   std::map<std::string, QuorumRule> rules;  // Reads and writes together, by the client's centre.
   for (const auto& [dc, slots] : slots_by_dc)
@@ -130,10 +132,17 @@ bool changes_replicas(const ClusterMap& map, const ClusterMap& next, const std::
   return before.n != after.n || !std::ranges::is_permutation(before.counts, after.counts);
 }
 
+bool affects_placement(const ClusterMap& map, const ClusterMap& next, const std::string& name) {
+  const NOrigin before = placement_of_keyspace(map, name).n_origin;
+  return changes_replicas(map, next, name) ||
+         (before == NOrigin::automatic &&
+          placement_of_keyspace(next, name).n_origin == NOrigin::chosen);
+}
+
 std::vector<std::string> affected_keyspaces(const ClusterMap& map, const ClusterMap& next,
                                             const std::string& name) {
   std::vector<std::string> names{name};
-  if (!changes_replicas(map, next, name)) return names;
+  if (!affects_placement(map, next, name)) return names;
   for (const Keyspace& other : map.keyspaces)
     if (other.name != name && other.placement == map.keyspace(name)->placement)
       names.push_back(other.name);
@@ -152,7 +161,9 @@ Result<Report> keyspace_plan(const ClusterMap& map, const ClusterMap& next, cons
   bool is_size_known = true, has_local_quorums = false;
   for (const std::string& each : names) {
     Keyspace after = *next.keyspace(each);
-    after.r = after.final_r();
+    const QuorumSetting r = after.wanted_r();
+    after.r = r.number;
+    after.r_quorum = r.by_dc;
     after.w = after.final_w();
     keyspaces.append(Report::object()
                          .set("name", each)
@@ -178,6 +189,10 @@ Result<Report> keyspace_plan(const ClusterMap& map, const ClusterMap& next, cons
   if (present.target_n != 0 && changes_replicas(map, next, name))
     warnings.append("this cancels the change to N=" + std::to_string(present.target_n) +
                     " that is under way");
+  if (present.n_origin == NOrigin::automatic && target.n_origin == NOrigin::chosen)
+    warnings.append("N then stays at " + std::to_string(target.n) + " when hosts are added");
+  if (const Keyspace& altered = *next.keyspace(name); altered.pending)
+    warnings.append(pending_quorums_text(altered));
   if (next.moves_paused) warnings.append("moves are paused: kv-member resume");
   const std::string counts = counts_text(target.counts);
   Report plan = Report::object().set("epoch", map.epoch);
@@ -190,7 +205,7 @@ Result<Report> keyspace_plan(const ClusterMap& map, const ClusterMap& next, cons
   };
   add_amount("copied", count_lacking(wanted.table, present.table));
   add_amount("dropped", count_lacking(present.table, wanted.table));
-  plan.set("needs_confirmation", changes_replicas(map, next, name) && (lowers || names.size() > 1));
+  plan.set("needs_confirmation", (changes_replicas(map, next, name) && lowers) || names.size() > 1);
   return plan.set("warnings", std::move(warnings));
 }
 

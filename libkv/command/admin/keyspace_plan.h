@@ -21,6 +21,9 @@ namespace kv {
 /// have it.
 bool changes_replicas(const ClusterMap& map, const ClusterMap& next, const std::string& name);
 
+/// The same, and also true if its N is no longer to rise by itself.
+bool affects_placement(const ClusterMap& map, const ClusterMap& next, const std::string& name);
+
 /// Returns the keyspaces that the change of keyspace `name` from `map` to `next` affects.
 std::vector<std::string> affected_keyspaces(const ClusterMap& map, const ClusterMap& next,
                                             const std::string& name);

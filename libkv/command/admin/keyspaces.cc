@@ -23,6 +23,7 @@ namespace {
 Report arguments_of(const WantedKeyspace& keyspace) {
   Report arguments = Report::object().set("name", keyspace.name);
   if (keyspace.n) arguments.set("n", *keyspace.n);
+  if (keyspace.n_origin) arguments.set("n_origin", static_cast<uint64_t>(*keyspace.n_origin));
   if (keyspace.r) arguments.set("r", *keyspace.r);
   if (keyspace.w) arguments.set("w", *keyspace.w);
   if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
@@ -124,12 +125,35 @@ Status check_releases(Client& client, Clock& clock, Duration timeout) {
                                       members_text(old));
 }
 
+Result<MapChanged> propose_in_order(Session& session, HeldMap held, const std::string& name,
+                                    const KeyspaceChange& change, const ChangeMap& apply,
+                                    const Messages& messages) {
+  KV_ASSIGN(const ClusterMap next, apply(held.map));
+  const Keyspace &before = *held.map.keyspace(name), &after = *next.keyspace(name);
+  const bool trades_w_for_r = change.r && change.w && change.copies(0) == 0 &&
+                              (after.r > before.r || after.r_quorum != before.r_quorum) &&
+                              (after.w < before.w || after.w_quorum != before.w_quorum) &&
+                              after.pending == before.pending;
+  if (!trades_w_for_r) return change_map(session, std::move(held), messages, apply);
+  KV_ASSIGN(const MapChanged first,
+            change_map(session, std::move(held), messages, [&](const ClusterMap& map) {
+              return with_changed_keyspace(map, name, {.r = change.r});
+            }));
+  Result<MapChanged> second = change_present_map(session, messages, apply);
+  if (second || second.error().kind == ErrorKind::unknown) return second;
+  return fail(ErrorKind::unknown, "keyspace " + name + " has the new R since epoch " +
+                                      std::to_string(first.epoch) +
+                                      ", but not the rest of the change: " + second.error().what);
+}
+
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages) {
   const auto apply = [&](const ClusterMap& map) {
     return with_changed_keyspace(map, name, change);
   };
-  KV_ASSIGN(const MapChanged changed, change_present_map(session, messages, apply));
+  KV_ASSIGN(HeldMap held, held_map(session));
+  KV_ASSIGN(const MapChanged changed,
+            propose_in_order(session, std::move(held), name, change, apply, messages));
   return changed_keyspace(session, name, change, changed);
 }
 

@@ -28,6 +28,12 @@ Result<Report> create_keyspace_if_absent(Session& session, const WantedKeyspace&
 /// a coordinator has not confirmed that the keyspace is read-only.
 Result<Report> change_keyspace(Session& session, const std::string& name,
                                const KeyspaceChange& change, const Messages& messages);
+/// Has the voters agree on what `apply` makes of the map, which must include `change`. If that
+/// raises R and lowers W, the running members first get a map with only the new R: a get by the old
+/// R could miss a put by the new W. Errors: those of change_map().
+Result<MapChanged> propose_in_order(Session& session, HeldMap held, const std::string& name,
+                                    const KeyspaceChange& change, const ChangeMap& apply,
+                                    const Messages& messages);
 /// Returns the result of change_keyspace() for a change that the caller has proposed.
 Result<Report> changed_keyspace(Session& session, const std::string& name,
                                 const KeyspaceChange& change, const MapChanged& changed);

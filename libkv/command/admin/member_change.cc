@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libkv/base/contains.h"
+#include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/report_path.h"
@@ -76,6 +77,10 @@ Status parse_labels(const std::vector<std::string>& words, MemberChange* change)
     if (equals == std::string::npos || equals + 1 == words[i].size() || label == nullptr)
       return refusal(words[i] + " is not dc=NAME, rack=NAME or host=NAME");
     *label = words[i].substr(equals + 1);
+    if (!is_label_text(*label))
+      return refusal(words[i] +
+                     " cannot be written in kv.toml: a label has only letters, digits, "
+                     "'_', '-' and '.'");
   }
   return {};
 }

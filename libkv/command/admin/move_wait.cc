@@ -45,9 +45,13 @@ bool only_lacks_hosts(const ClusterMap& map) {
   const auto is_short = [&map](const Placement& placement) {
     return is_used(map, placement) && !shortage_text(map, placement).empty();
   };
+  const auto awaits_replicas = [&map](const Keyspace& keyspace) {
+    return keyspace.pending && map.placement(keyspace.placement)->target_n == 0;
+  };
   return std::ranges::any_of(map.placements, is_short) && !map.moves_paused &&
          std::ranges::none_of(map.placements, &Placement::is_falling) &&
-         moves_left(map).slots == 0 && !begin_moves(map, living).next;
+         std::ranges::none_of(map.keyspaces, awaits_replicas) && moves_left(map).slots == 0 &&
+         !begin_moves(map, living).next;
 }
 
 /// Returns what keeps the moves from going on, each after a semicolon.
@@ -75,6 +79,9 @@ std::string progress_text(Session& session, const ClusterMap& map, MoveProgress*
   for (const Placement& placement : map.placements)
     if (placement.target_n != 0)
       text.append(text.empty() ? "" : "; ").append(change_of_n_text(map, placement));
+  for (const Keyspace& keyspace : map.keyspaces)
+    if (keyspace.pending)
+      text.append(text.empty() ? "" : "; ").append(pending_quorums_text(keyspace));
   if (text.empty() || left > 0)
     text.append(text.empty() ? "" : "; ")
         .append(progress->tell(left, found ? copy_size(*found) : std::nullopt,

@@ -20,9 +20,13 @@ WantedKeyspace settings_in(const ClusterMap& map, const std::string& name) {
                         .kind = keyspace.kind,
                         .counts = placement.counts,
                         .groups = keyspace.groups};
+  wanted.n_origin = placement.n_origin;
   if (keyspace.kind == KeyspaceKind::cp) return wanted;
-  wanted.r = keyspace.r_quorum ? static_cast<uint8_t>(*keyspace.r_quorum) : keyspace.final_r();
-  wanted.w = keyspace.w_quorum ? static_cast<uint8_t>(*keyspace.w_quorum) : keyspace.final_w();
+  const auto number_of = [](const QuorumSetting& setting) {
+    return setting.by_dc ? static_cast<uint8_t>(*setting.by_dc) : setting.number;
+  };
+  wanted.r = number_of(keyspace.wanted_r());
+  wanted.w = number_of(keyspace.wanted_w());
   wanted.strict = keyspace.strict;
   wanted.last_write_wins = keyspace.last_write_wins;
   return wanted;
@@ -75,14 +79,20 @@ std::string keyspace_settings_text(const WantedKeyspace& wanted) {
   return wanted.ttl > Duration::zero() ? text + ", ttl " + format_duration(wanted.ttl) : text;
 }
 
-/// Gives up the counts by data centre, and then copies, until the cluster has enough hosts.
+/// Gives up the counts by data centre, and then copies, until the cluster has enough hosts. An N
+/// that nobody has chosen follows the hosts of this cluster, and so does one that had to be
+/// lowered.
 Result<WantedKeyspace> fit_to_hosts(const WantedKeyspace& saved, ClusterMap present) {
   std::erase_if(present.keyspaces, [&](const Keyspace& each) { return each.name == saved.name; });
-  for (WantedKeyspace wanted = saved;;) {
+  const bool follows_hosts = saved.n_origin == NOrigin::automatic;
+  for (WantedKeyspace wanted = follows_hosts ? with_copies(saved, kDefaultN) : saved;;) {
     const Result<ClusterMap> made = with_keyspace(present, wanted);
     if (made) return wanted;
     if (wanted.n == 1u && wanted.counts.empty()) return fail(made.error());
-    if (wanted.counts.empty()) wanted = with_copies(saved, *wanted.n - 1);
+    if (wanted.counts.empty()) {
+      wanted = with_copies(saved, *wanted.n - 1);
+      wanted.n_origin = NOrigin::automatic;
+    }
     wanted.counts.clear();
   }
 }
@@ -115,14 +125,19 @@ Result<KeyspaceStep> plan_keyspace(const ClusterMap& saved_map, const std::strin
     step.action = there ? Action::replace : Action::create;
   }
   const std::string settings = keyspace_settings_text(step.wanted);
-  if (there && keyspace_settings_text(*there) == settings) step.action = Action::keep;
+  // An empty keyspace is not kept if its N would rise by itself, against the backup's choice.
+  const bool would_rise = is_empty && there && there->n_origin == NOrigin::automatic &&
+                          step.wanted.n_origin == NOrigin::chosen && *there->n < kDefaultN;
+  if (there && keyspace_settings_text(*there) == settings && !would_rise)
+    step.action = Action::keep;
   constexpr const char* kVerbs[] = {"is created", "is empty, and is created anew", "is changed",
                                     "exists"};
   step.text =
       "keyspace " + name + " " + kVerbs[static_cast<size_t>(step.action)] + " (" + settings + ")";
   if (copies_text(step.wanted) != copies_text(saved))
-    step.text += "; the backup has " + copies_text(saved) +
-                 (there && !is_empty ? "" : ", for which hosts are lacking");
+    step.text +=
+        "; the backup has " + copies_text(saved) +
+        ((there && !is_empty) || step.wanted.n > saved.n ? "" : ", for which hosts are lacking");
   if (step.wanted.groups != saved.groups)
     step.text +=
         "; the backup has " + groups_text(saved.groups) + ": drop the keyspace to get that";

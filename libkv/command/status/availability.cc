@@ -9,6 +9,8 @@
 #include "libkv/command/status/impairments.h"
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/reported_map.h"
+#include "libkv/ring/intact_replicas.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/quorum_rule.h"
 
 namespace kv {
@@ -29,6 +31,12 @@ struct Sight {
 /// step.
 uint64_t present(const Report& keyspace, const std::string& which) {
   return number_at(keyspace, {"now", which}, number_at(keyspace, {which}));
+}
+
+/// Returns the name of the present R or W, if that is by data centre.
+std::string present_by_dc(const Report& keyspace, const std::string& which) {
+  const bool is_held = which == "r" && flag_at(keyspace, {"pending", "holds_r"});
+  return is_held ? text_at(keyspace, {"now", "r_quorum"}) : text_at(keyspace, {which + "_quorum"});
 }
 
 bool is_placed_by(const Report& keyspace, const Placement& placement) {
@@ -163,7 +171,7 @@ class OutageJudge {
   /// this data centre. They are then invalid whatever runs, so that is no outage.
   std::optional<QuorumRule> rule_for(const Sight& sight, const RowState& row,
                                      const Report& keyspace, const std::string& which) {
-    const std::string quorum = text_at(keyspace, {which + "_quorum"});
+    const std::string quorum = present_by_dc(keyspace, which);
     const Access access = which == "r" ? Access::read : Access::write;
     if (text_at(keyspace, {"kind"}) == "cp") return QuorumRule(register_quorum(row.slots));
     if (quorum.empty())
@@ -177,7 +185,7 @@ class OutageJudge {
 
   static bool serves_ap_reads(const RowState& row, const Report& keyspace, const QuorumRule& rule) {
     if (flag_at(keyspace, {"strict"})) return rule.is_met(row.read_whole & row.read_judged);
-    if (keyspace.find("r_quorum") != nullptr) return rule.is_met(row.read_caught_up);
+    if (!present_by_dc(keyspace, "r").empty()) return rule.is_met(row.read_caught_up);
     // Fallbacks and replicas that refill count, but one replica must be whole. If all of them
     // refill, the read takes what they have.
     const bool all_are_up = (row.read & rule.slots()) == rule.slots();
@@ -276,22 +284,24 @@ std::set<uint64_t> sole_copies(const ClusterSurvey& survey, MemberNumber member)
   std::set<Copy> lacking = unjudged_copies(survey);
   lacking.insert(refilling.begin(), refilling.end());
   std::set<uint64_t> partitions;
-  for (const Report& reported : elements_at(survey.ring, {"placements"})) {
-    const Placement placement = table_of_report(reported);
-    uint64_t needed = 0;
-    for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
-      if (is_placed_by(keyspace, placement))
-        needed = std::max(needed, present(keyspace, "n") + 1 - present(keyspace, "w"));
-    for (size_t partition = 0; partition < placement.table.size(); ++partition) {
-      bool holds = false, another_lacks = false;
-      uint64_t whole = 0;
-      for (const Slot& slot : placement.table[partition].slots) {
-        const bool lacks = lacking.contains({slot.owner, placement.id, partition});
-        holds = holds || (slot.owner == member && !lacks);
-        another_lacks = another_lacks || (slot.owner != member && lacks);
-        whole += up.contains(slot.owner) && !lacks ? 1 : 0;
-      }
-      if (holds && another_lacks && whole < needed) partitions.insert(partition);
+  const ClusterMap map = unchecked_map_of_report(survey.ring);
+  for (const Placement& placement : map.placements) {
+    size_t needed = 0;
+    for (const Keyspace& keyspace : map.keyspaces)
+      if (keyspace.placement == placement.id)
+        for (const QuorumSetting& w : write_quorums(keyspace, placement))
+          needed = std::max<size_t>(needed, placement.n + 1U - w.number);
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const auto lacks = [&](MemberNumber each) {
+        return lacking.contains({each, placement.id, id});
+      };
+      const std::set<MemberNumber> holders = living_holders(map, placement.table[id]);
+      if (!holders.contains(member) || lacks(member) || std::ranges::none_of(holders, lacks))
+        continue;
+      const IntactReplicas left(map, {placement.id, id}, [&](MemberNumber each) {
+        return up.contains(each) && !lacks(each);
+      });
+      if (left.count() < needed) partitions.insert(id);
     }
   }
   // The member may also be alone with what it owes to others. A kv-node that runs but cannot be

@@ -39,7 +39,7 @@ constexpr auto kStatusChecks = std::to_array<Check>({
     {"seeds-silent", check_silent_seeds, "Members cannot reach each other", unsettled},
     {"time-disputed", check_disputed_time, "The time is disputed", unsettled},
     {"start-unconfirmed", check_unconfirmed_starts, "The voters have lost their majority"},
-    // Even a member that leaves must finish its refill, and accept-loss would wait for that.
+    // accept-loss would wait for the refill, even of a member that leaves.
     {"refill-lacks-space", check_full_refills, "A disk is full", blocked},
     {"data-lost", check_lost_data, "Data is corrupt", unsettled},
     {"clock-wrong", check_wrong_clocks, "The time is disputed"},
@@ -59,6 +59,7 @@ constexpr auto kStatusChecks = std::to_array<Check>({
     {"catching-up", check_backlog, "The cluster stays degraded"},
     {"labels-differ", check_changed_labels, "Members differ"},
     {"setting-differs", check_differing_settings, "Members differ"},
+    {"n-unconfirmed", check_unconfirmed_n, "Replicas are missing"},
     // These have no single command as their cure.
     {"no-majority", check_absent_voters, "The voters have lost their majority"},
     {"address-wrong", check_wrong_addresses, "A process that must not run"},
@@ -66,7 +67,10 @@ constexpr auto kStatusChecks = std::to_array<Check>({
     {"damage", check_damage, "Data is corrupt"},
     {"node-silent", check_silent_nodes, "Members cannot reach each other"},
     {"work-held-up", check_held_up_work, "The cluster stays degraded", blocked},
+    // Its advice is to wait, so it comes after everything that could keep the copies from ending.
+    {"replicas-missing", check_missing_replicas, "Replicas are missing"},
     {"n-changes", check_changes_of_n, "A move is stuck", blocked},
+    {"quorums-change", check_pending_quorums, "A move is stuck", blocked},
     {"release-differs", check_mixed_releases, "Members differ"},
 });
 
@@ -111,6 +115,12 @@ bool Inspection::has_found(void (*check)(Inspection&)) const {
 bool Inspection::has_named(MemberNumber member, void (*check)(Inspection&)) const {
   return std::ranges::any_of(found_, [member, check](const Finding& each) {
     return contains(each.members, member) && (check == nullptr || each.check->run == check);
+  });
+}
+
+bool Inspection::has_blamed(MemberNumber member) const {
+  return std::ranges::any_of(found_, [member](const Finding& each) {
+    return contains(each.members, member) && each.severity != Severity::notice;
   });
 }
 

@@ -28,6 +28,8 @@ class Inspection {
   bool has_found(void (*check)(Inspection&)) const;
   /// Returns true if an earlier finding concerns the member: any, or one of `check`.
   bool has_named(MemberNumber member, void (*check)(Inspection&) = nullptr) const;
+  /// Returns true if an earlier finding concerns the member, and makes the cluster unhealthy.
+  bool has_blamed(MemberNumber member) const;
 
  private:
   std::vector<const MemberSurvey*> living_;
@@ -45,7 +47,12 @@ void check_absent_voters(Inspection& in);
 void check_unconfirmed_starts(Inspection& in);
 void check_lost_data(Inspection& in);
 void check_shortages(Inspection& in);
+
+// checks_of_replicas.cc
+void check_unconfirmed_n(Inspection& in);
+void check_missing_replicas(Inspection& in);
 void check_changes_of_n(Inspection& in);
+void check_pending_quorums(Inspection& in);
 
 // checks_of_network.cc
 void check_hard_to_reach(Inspection& in);

@@ -1,10 +1,13 @@
 // The checks for members that are down, are behind, or differ from the others.
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "libkv/base/contains.h"
+#include "libkv/cli/setting_text.h"
 #include "libkv/command/status/checks.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/reported_map.h"
@@ -52,7 +55,7 @@ bool holds_up_moves(const ClusterSurvey& survey, const MemberSurvey& member) {
 bool holds_up_change_of_n(const ClusterSurvey& survey, const MemberSurvey& member) {
   if (member.node().answered && member.repair().answered) return false;
   for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"})) {
-    if (keyspace.find("now") == nullptr) continue;
+    if (!is_n_changing(keyspace)) continue;
     for (const Report& placement : elements_at(survey.ring, {"placements"}))
       if (number_at(placement, {"placement"}) == number_at(keyspace, {"placement"}))
         for (const PartitionRow& row : table_of_report(placement).table)
@@ -85,29 +88,45 @@ Finding with_held_up_work(const ClusterSurvey& survey, Finding finding) {
   return finding;
 }
 
-/// The advice is for the first member that is away.
+/// The advice is to start all members that are away. Only then does it give one of them up.
 std::string advice_for_absence(const ClusterSurvey& survey, const std::vector<MemberNumber>& away) {
-  const auto bring_back = [&survey](MemberNumber number) {
+  constexpr size_t kCommandsMax = 5;
+  std::string advice;
+  bool may_run = false;
+  for (const MemberNumber number : away | std::views::take(kCommandsMax)) {
     const MemberSurvey& member = surveyed(survey, number);
+    advice.append(advice.empty() ? "" : "; ").append(start_command(survey, member));
     // A host that refuses the connection is within reach. One that is silent may be cut off.
-    const bool may_run = member.why_code != ErrorCode::connection_refused;
-    return start_command(survey, member) +
-           (may_run ? ", or, if it runs, " + recipe("The network is split") : "") +
-           ", or, if it is lost, ";
-  };
+    may_run |= member.why_code != ErrorCode::connection_refused;
+  }
+  if (away.size() > kCommandsMax)
+    advice += "; and the same for " + members_text({away.begin() + kCommandsMax, away.end()});
+  const bool is_one = away.size() == 1;
+  if (may_run)
+    advice.append(is_one ? ", or, if it runs, " : ", or, if they run, ")
+        .append(recipe("The network is split"));
+  advice += is_one ? ", or, if it is lost, " : ", or, if they are lost, ";
   const std::vector<MemberNumber> voters = voters_of(survey);
-  const auto votes = [&voters](MemberNumber member) { return contains(voters, member); };
   const auto absent =
       static_cast<size_t>(std::ranges::count_if(voters, [&survey](MemberNumber voter) {
         return !is_declared_dead(survey, voter) && is_away(survey, surveyed(survey, voter));
       }));
-  std::string advice = bring_back(away.front());
-  if (2 * (absent + barred_voters(survey).size()) < voters.size())
-    return advice + remedy_for_loss(survey, away.front());
   // No member can be declared dead until the voters have a majority.
-  for (const MemberNumber member : away)
-    if (member != away.front() && votes(member)) advice += bring_back(member);
-  return advice + recipe("The voters have lost their majority");
+  return advice + (2 * (absent + barred_voters(survey).size()) < voters.size()
+                       ? remedy_for_loss(survey, away.front())
+                       : recipe("The voters have lost their majority"));
+}
+
+/// Returns a command that replaces the member's labels that kv.toml cannot hold, if it has any.
+std::string command_for_invalid_labels(const ClusterSurvey& survey, const MemberSurvey& member) {
+  for (const std::string name : {"dc", "rack", "host"}) {
+    const std::string value = text_at(mapped_row(survey, member.member), {name});
+    if (!value.empty() && !is_label_text(value))
+      return std::format(
+          "kv-member label {} {}", member.member,
+          member.report().changed_labels.empty() ? name + "=NAME" : member.report().changed_labels);
+  }
+  return "";
 }
 
 /// Returns `3 s`, or `25 h`.
@@ -275,6 +294,8 @@ void check_changed_labels(Inspection& in) {
       next.append(uses_kv_serve() ? ", or, if it has not moved, " : ", or, if it has moved, ");
       next += relabel;
     }
+    if (std::string relabel = command_for_invalid_labels(in.survey, *member); !relabel.empty())
+      next = std::move(relabel);
     in.add({{member->member}, name + differences + ", which counts", "", next});
   }
 }
@@ -289,11 +310,13 @@ void check_disputed_time(Inspection& in) {
       members.push_back(member->member);
   }
   if (members.empty()) return;
-  in.add({members,
-          "the time is disputed at " + members_text(members) +
-              ", as no two clocks in reach agree: nothing expires there, and writes with a ttl, "
-              "writes to lww keyspaces and requests for cp values with a ttl fail",
-          "start or reconnect another member, or correct the wrong clock", in.own_recipe()});
+  in.add(
+      {members,
+       "the time is disputed at " + members_text(members) +
+           ", as no two clocks in reach agree: nothing expires there, and writes with a ttl, "
+           "writes to lww keyspaces, requests for cp values with a ttl, and reads of values that "
+           "may have expired fail",
+       "start or reconnect another member, or correct the wrong clock", in.own_recipe()});
 }
 
 void check_wrong_clocks(Inspection& in) {

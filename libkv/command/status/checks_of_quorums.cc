@@ -10,8 +10,6 @@
 #include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/command/status/reported_map.h"
-#include "libkv/ring/raise_copies.h"
-#include "libkv/ring/ring_report.h"
 #include "libkv/ring/shortage.h"
 
 namespace kv {
@@ -203,43 +201,20 @@ void check_unconfirmed_starts(Inspection& in) {
 
 void check_lost_data(Inspection& in) {
   const KnownLosses losses = known_losses(in.survey);
+  const char* effect = losses.stops_requests
+                           ? ": strict and cp requests fail there"
+                           : ": acknowledged writes may be missing, and no backup is complete";
+  const char* cure =
+      losses.holders.empty()
+          ? "run kv-member accept-loss, and restore or write again the keys that you need"
+          : "put back any data directory that is missing, or, if the disks are dead, run "
+            "kv-member accept-loss";
   for (const std::string& loss : describe(losses, in.survey))
     in.add(
         {{losses.holders.begin(), losses.holders.end()},
-         loss + ": strict and cp requests fail there",
-         "put back any data directory that is missing, or, if the disks are dead, run kv-member "
-         "accept-loss",
+         loss + effect,
+         cure,
          cannot_drop_lost_blocks(in.survey, losses) ? in.own_recipe() : "kv-member accept-loss"});
-}
-
-void check_changes_of_n(Inspection& in) {
-  const std::optional<ClusterMap> map = map_of_report(in.survey.ring);
-  if (!map) return;
-  for (const Placement& placement : map->placements) {
-    const auto keyspace = std::ranges::find(map->keyspaces, placement.id, &Keyspace::placement);
-    if (placement.target_n == 0 || keyspace == map->keyspaces.end()) continue;
-    Finding finding{.evidence = change_of_n_text(*map, placement),
-                    .cure = "kv-wait --settled waits for that",
-                    .severity = Severity::notice,
-                    .is_trouble = false};
-    for (const MemberSurvey* member : in.living())
-      if (has_full_disk(in.survey, member->member) && member->node().filling > 0U)
-        finding.members.push_back(member->member);
-    if (!finding.members.empty()) {
-      finding.evidence += ", and a full disk keeps " + members_text(finding.members) +
-                          " from storing the writes of the others";
-      finding.cure = "free some space there";
-      finding.severity = Severity::degraded;
-      finding.is_trouble = true;
-    }
-    if (placement.target_n != placement.n)
-      finding.cure +=
-          ", or cancel the remaining steps with " +
-          alter_command_text(keyspace->name, placement.n,
-                             placement.target_counts.empty() ? placement.target_counts
-                                                             : present_counts(*map, placement));
-    in.add(std::move(finding));
-  }
 }
 
 /// The keyspaces that lack the same hosts share a finding.

@@ -1,10 +1,12 @@
 #include "libkv/command/status/known_losses.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "libkv/command/report_path.h"
-#include "libkv/ring/lost_slots.h"
-#include "libkv/ring/slot_members.h"
+#include "libkv/command/status/reported_map.h"
+#include "libkv/ring/intact_replicas.h"
+#include "libkv/ring/map_change.h"
 
 namespace kv {
 
@@ -32,81 +34,67 @@ std::string where_text(const std::set<PartitionKey>& keys, const std::set<std::s
   return text;
 }
 
-struct RowCopies {
-  std::vector<Slot> slots;
-  std::set<MemberNumber> whole;    ///< As lost_slots() takes them.
-  std::set<MemberNumber> holders;  ///< Those that are not dead, and are not still being filled.
-  std::set<Copy> lacking;          ///< Their copies that have lost data.
-};
-
-RowCopies count_copies(const Report& row, const PartitionKey& key, const std::set<Copy>& lacking,
-                       const std::set<uint64_t>& dead) {
-  RowCopies copies;
-  for (const Report& shown : elements_at(row, {"slots"})) {
-    Slot& slot = copies.slots.emplace_back();
-    slot.owner = static_cast<MemberNumber>(number_at(shown, {"owner"}));
-    if (flag_at(shown, {"successor_is_read"})) {
-      slot.successor = static_cast<MemberNumber>(number_at(shown, {"successor"}));
-      slot.stage = SlotStage::read_new;
-    }
-    for (const MemberNumber member : members_of(slot)) {
-      if (dead.contains(member)) continue;
-      copies.holders.insert(member);
-      const Copy copy{member, key.placement, key.partition};
-      if (lacking.contains(copy)) {
-        copies.lacking.insert(copy);
-      } else {
-        copies.whole.insert(member);
-      }
-    }
-  }
-  return copies;
-}
-
-/// Returns the cp and strict keyspaces in which the lost slots form a write quorum. This must agree
-/// with AntiEntropy::has_whole_sources().
-std::set<std::string> keyspaces_with_lost_quorum(const Report& ring, PlacementId placement,
-                                                 const RowCopies& copies) {
-  const auto dc_of = [&ring](MemberNumber number) {
-    for (const Report& member : elements_at(ring, {"members"}))
-      if (number_at(member, {"member"}) == number) return text_at(member, {"dc"});
-    return std::string();
-  };
-  std::set<std::string> names;
-  for (const Report& keyspace : elements_at(ring, {"keyspaces"})) {
-    if (number_at(keyspace, {"placement"}) != placement) continue;
-    const bool is_cp = text_at(keyspace, {"kind"}) == "cp";
-    const Report* rising = keyspace.find("now");
-    const WriteRule quorum{is_cp, text_at(keyspace, {"w_quorum"}) == to_string(Quorum::local),
-                           number_at(rising ? *rising : keyspace, {"w"})};
-    if ((is_cp || flag_at(keyspace, {"strict"})) &&
-        is_quorum_lost(quorum, copies.slots, copies.whole, dc_of))
-      names.insert(text_at(keyspace, {"name"}));
-  }
-  return names;
-}
-
 void insert_copies(MemberNumber member, const std::vector<PartitionKey>& keys,
                    std::set<Copy>* copies) {
   for (const PartitionKey& key : keys) copies->emplace(member, key.placement, key.partition);
 }
 
-/// An outdated copy is dropped only beside an undamaged one, and a damaged copy is repaired only
-/// once all others answer. Returns true if the copies wait for each other in this way.
-bool is_deadlocked(const PartitionKey& key, const RowCopies& copies, const std::set<Copy>& outdated,
-                   const std::set<Copy>& damaged) {
-  const auto is_outdated = [&](const Copy& copy) { return outdated.contains(copy); };
-  const auto is_damaged = [&](MemberNumber member) {
-    return damaged.contains({member, key.placement, key.partition});
+/// The replicas of which their kv-nodes report a fault.
+struct FaultyCopies {
+  explicit FaultyCopies(const ClusterSurvey& survey) : refilling(refilling_copies(survey, true)) {
+    for (const MemberSurvey& member : survey.members) {
+      insert_copies(member.member, member.node().copies_outdated, &outdated);
+      if (const auto& keys = member.node().copies_damaged)
+        insert_copies(member.member, *keys, &damaged);
+    }
+  }
+  std::set<Copy> refilling, outdated, damaged;
+};
+
+void add_loss_in_row(const ClusterMap& map, const PartitionKey& key, const FaultyCopies& faulty,
+                     KnownLosses* losses) {
+  const std::set<MemberNumber> holders = living_holders(map, *map.row(key));
+  const auto is_in = [&key](const std::set<Copy>& copies) {
+    return [&](MemberNumber member) {
+      return copies.contains({member, key.placement, key.partition});
+    };
   };
-  return std::ranges::any_of(copies.lacking, is_outdated) &&
-         std::ranges::all_of(copies.whole, is_damaged);
+  const auto refills = is_in(faulty.refilling);
+  const auto needs_consent = [&](auto&& members) {
+    losses->holders.insert_range(holders);
+    for (const MemberNumber member : members)
+      losses->lacking.emplace(member, key.placement, key.partition);
+  };
+  if (losses->blocks.contains(key)) needs_consent(holders);
+  // A loss that only dead members caused was shown when they were declared dead.
+  if (std::ranges::none_of(holders, refills)) return;
+  const IntactReplicas intact(map, key, std::not_fn(refills));
+  // An outdated copy is dropped only beside an undamaged one, and a damaged copy is repaired only
+  // once all others answer. So the two may wait for each other.
+  const bool is_deadlocked =
+      std::ranges::any_of(holders | std::views::filter(refills), is_in(faulty.outdated)) &&
+      std::ranges::all_of(holders | std::views::filter(std::not_fn(refills)),
+                          is_in(faulty.damaged));
+  if (intact.count() == 0 || is_deadlocked) {
+    losses->all_copies.insert(key);
+    losses->stops_requests = true;
+  } else {
+    const std::vector<const Keyspace*> harmed = keyspaces_with_loss(map, key.placement, intact);
+    if (harmed.empty()) return;
+    losses->quorum.insert(key);
+    for (const Keyspace* keyspace : harmed) {
+      losses->quorum_keyspaces.insert(keyspace->name);
+      losses->stops_requests |= stops_at_loss(*keyspace);
+    }
+  }
+  needs_consent(holders | std::views::filter(refills));
 }
 
 void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
   for (const MemberSurvey& member : survey.members) {
     for (const PartitionKey& key : member.repair().copies_beyond_repair) {
       losses->blocks.insert(key);
+      losses->stops_requests = true;
       losses->lacking.emplace(member.member, key.placement, key.partition);
       losses->holders.insert(member.member);
     }
@@ -115,44 +103,54 @@ void add_lost_blocks(const ClusterSurvey& survey, KnownLosses* losses) {
 
 }  // namespace
 
+std::set<PartitionKey> KnownLosses::partitions() const {
+  std::set<PartitionKey> all = all_copies;
+  all.insert_range(quorum);
+  all.insert_range(blocks);
+  all.insert_range(recorded | std::views::keys);
+  return all;
+}
+
 KnownLosses known_losses(const ClusterSurvey& survey) {
   KnownLosses losses;
   add_lost_blocks(survey, &losses);
-  const std::set<Copy> refilling = refilling_copies(survey, true);
-  if (refilling.empty() && losses.blocks.empty()) return losses;
-  std::set<Copy> outdated, damaged;
-  for (const MemberSurvey& member : survey.members) {
-    insert_copies(member.member, member.node().copies_outdated, &outdated);
-    if (const auto& keys = member.node().copies_damaged)
-      insert_copies(member.member, *keys, &damaged);
-  }
-  std::set<uint64_t> dead;
-  for (const Report& member : elements_at(survey.ring, {"members"}))
-    if (text_at(member, {"state"}) == "dead") dead.insert(number_at(member, {"member"}));
-  for (const Report& placement : elements_at(survey.ring, {"placements"})) {
-    const auto id = static_cast<PlacementId>(number_at(placement, {"placement"}));
-    if (keyspaces_using(survey.ring, {{id, 0}}).empty()) continue;
-    for (const Report& row : elements_at(placement, {"rows"})) {
-      const PartitionKey key{id, static_cast<PartitionId>(number_at(row, {"partition"}))};
-      const RowCopies copies = count_copies(row, key, refilling, dead);
-      if (losses.blocks.contains(key)) {
-        losses.holders.insert(copies.holders.begin(), copies.holders.end());
-        for (const MemberNumber holder : copies.holders)
-          losses.lacking.emplace(holder, key.placement, key.partition);
-      }
-      // A loss that only dead members caused was shown when they were declared dead.
-      if (copies.lacking.empty()) continue;
-      const bool has_none = lost_slots(copies.slots, copies.whole) == copies.slots.size() ||
-                            is_deadlocked(key, copies, outdated, damaged);
-      std::set<std::string> harmed = keyspaces_with_lost_quorum(survey.ring, id, copies);
-      if (!has_none && harmed.empty()) continue;
-      (has_none ? losses.all_copies : losses.quorum).insert(key);
-      if (!has_none) losses.quorum_keyspaces.merge(harmed);
-      losses.holders.insert(copies.holders.begin(), copies.holders.end());
-      losses.lacking.insert(copies.lacking.begin(), copies.lacking.end());
-    }
+  const FaultyCopies faulty(survey);
+  const ClusterMap map = unchecked_map_of_report(survey.ring);
+  for (const Keyspace& keyspace : map.keyspaces)
+    if (keyspace.has_loss) losses.quorum_keyspaces.insert(keyspace.name);
+  for (const Placement& placement : map.placements) {
+    for (const auto& [partition, epoch] : placement.losses)
+      losses.recorded[{placement.id, partition}] = epoch;
+    if (!is_used(map, placement) || (faulty.refilling.empty() && losses.blocks.empty())) continue;
+    for (PartitionId id = 0; id < placement.table.size(); ++id)
+      add_loss_in_row(map, {placement.id, id}, faulty, &losses);
   }
   return losses;
+}
+
+MissingReplicas missing_replicas(const ClusterSurvey& survey) {
+  const FaultyCopies faulty(survey);
+  const ClusterMap map = unchecked_map_of_report(survey.ring);
+  std::set<MemberNumber> serving;
+  for (const MemberSurvey& member : survey.members)
+    if (const NodeReport& node = member.node();
+        node.answered && node.start_judged != false && node.epoch != 0U && !node.displaced)
+      serving.insert(member.member);
+  MissingReplicas missing;
+  for (const Placement& placement : map.placements) {
+    if (!is_used(map, placement)) continue;
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const IntactReplicas intact(map, {placement.id, id}, [&](MemberNumber member) {
+        const Copy copy{member, placement.id, id};
+        return serving.contains(member) && !faulty.refilling.contains(copy) &&
+               !faulty.outdated.contains(copy) && !faulty.damaged.contains(copy);
+      });
+      if (intact.count() >= replicas_due(placement, placement.table[id])) continue;
+      for (size_t i = 0; i < intact.slots().size(); ++i)
+        if (intact.holder(i) == 0) missing[intact.slots()[i].owner].insert({placement.id, id});
+    }
+  }
+  return missing;
 }
 
 bool has_loss_grown(const ClusterSurvey& shown, const ClusterSurvey& now,
@@ -181,9 +179,11 @@ std::vector<std::string> describe(const KnownLosses& losses, const ClusterSurvey
   if (!losses.all_copies.empty())
     texts.push_back("no whole copy is left of " +
                     where_text(losses.all_copies, keyspaces_using(survey.ring, losses.all_copies)));
-  if (!losses.quorum.empty())
+  std::set<PartitionKey> quorum = losses.quorum;
+  quorum.insert_range(losses.recorded | std::views::keys);
+  if (!quorum.empty())
     texts.push_back("a write quorum has lost data in " +
-                    where_text(losses.quorum, losses.quorum_keyspaces));
+                    where_text(quorum, losses.quorum_keyspaces));
   if (!losses.blocks.empty())
     texts.push_back("no copy can read the keys of some damaged blocks in " +
                     where_text(losses.blocks, keyspaces_using(survey.ring, losses.blocks)));

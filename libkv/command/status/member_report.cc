@@ -249,6 +249,7 @@ void read_fields(const FieldReader& in, SeenMember* seen) {
   in["settings_differ"].read(&seen->settings_differ);
   in["too_old"].read(&seen->too_old);
   in["release"].read(&seen->release);
+  in["silent_seconds"].read(&seen->silent_seconds);
 }
 
 }  // namespace

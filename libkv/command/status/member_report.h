@@ -165,6 +165,7 @@ struct SeenMember {
   bool settings_differ = false;
   bool too_old = false;
   std::string release;
+  uint64_t silent_seconds = 0;  ///< At least so long, it has not been seen alive.
 
   bool is_alive() const { return liveness == "alive"; }
 };

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/command/report_path.h"
+#include "libkv/command/status/known_losses.h"
 #include "libkv/command/status/reported_map.h"
+#include "libkv/ring/full_replicas.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/member_checks.h"
 #include "libkv/ring/raise_copies.h"
@@ -28,12 +31,15 @@ bool has_lost_vote(const ClusterSurvey& survey, const GossipReport& gossip) {
          (gossip.epoch == 0U || gossip.epoch == number_at(survey.ring, {"epoch"}));
 }
 
-bool succeeds_a_dead_member(const ClusterMap& map, MemberNumber member) {
-  for (const Placement& placement : map.placements)
-    for (const PartitionRow& row : placement.table)
-      for (const Slot& slot : row.slots)
-        if (slot.successor == member && map.is_dead(slot.owner)) return true;
-  return false;
+/// A member that has been silent for less may only be rebooting.
+constexpr uint64_t kRebootSeconds = 300;
+
+bool may_be_rebooting(const ClusterSurvey& survey, MemberNumber member) {
+  uint64_t seconds = 0;
+  for_each_view(survey, member, [&seconds](MemberNumber, const SeenMember& row) {
+    seconds = std::max(seconds, row.silent_seconds);
+  });
+  return seconds < kRebootSeconds;
 }
 
 size_t count_missing_hosts(const ClusterMap& map) {
@@ -122,6 +128,14 @@ bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
   return node.disk_is_full || (node.lacks_space && !node.log_failed);
 }
 
+FullMembers full_members(const ClusterSurvey& survey) {
+  FullMembers full;
+  for (const MemberSurvey& member : survey.members)
+    if (has_full_disk(survey, member.member) && !is_declared_dead(survey, member.member))
+      full.insert(member.member);
+  return full;
+}
+
 std::vector<MemberNumber> barred_voters(const ClusterSurvey& survey) {
   std::vector<MemberNumber> barred;
   for (const MemberNumber number : voters_of(survey)) {
@@ -152,6 +166,7 @@ std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member) {
   const auto& voters = elements_at(survey.ring, {"voters"});
   const size_t lost = barred_voters(survey).size() + (contains(voters, Report(member)) ? 1 : 0);
   if (2 * lost >= voters.size()) return recipe("The voters have lost their majority");
+  if (may_be_rebooting(survey, member)) return recipe("A member is down");
   const std::optional<ClusterMap> map = map_of_report(survey.ring);
   return map && !partitions_at_stake(survey, *map, member).empty() ? dead + " --last-copies" : dead;
 }
@@ -159,9 +174,7 @@ std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member) {
 std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber member) {
   const std::optional<ClusterMap> map = map_of_report(survey.ring);
   const MemberInfo* info = map ? map->member(member) : nullptr;
-  if (info == nullptr || info->state == MemberState::leaving || info->state == MemberState::dead ||
-      succeeds_a_dead_member(*map, member))
-    return "";
+  if (info == nullptr || info->state == MemberState::dead) return "";
   // Each remedy below changes the cluster map.
   const size_t barred = barred_voters(survey).size();
   if (barred > 0 && 2 * barred >= elements_at(survey.ring, {"voters"}).size())
@@ -171,12 +184,27 @@ std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber membe
   for (MemberInfo& other : next.members)
     if (other.state != MemberState::dead && has_full_disk(survey, other.number))
       other.state = MemberState::leaving;
-  if (KV_PLANTED(advise_without_trying) ||
-      (count_missing_hosts(next) == 0 && check_no_shorter(*map, next) &&
-       can_take_data_of(survey, next, member)))
+  if (info->state == MemberState::leaving) {
+    // A consent to its loss takes effect only at the end of its refill.
+    const KnownLosses losses = known_losses(survey);
+    const auto is_own = [member](const Copy& copy) { return std::get<0>(copy) == member; };
+    if (losses.stops_requests && std::ranges::any_of(losses.lacking, is_own))
+      return std::format("stop member {} for good, and follow {}", member,
+                         recipe("Replace a dead machine"));
+    if (count_missing_hosts(*map) > 0 || !lacks_relief(*map, member, full_members(survey)))
+      return "";
+  } else if (KV_PLANTED(advise_without_trying) ||
+             (count_missing_hosts(next) == 0 && check_no_shorter(*map, next) &&
+              can_take_data_of(survey, next, member))) {
     return "kv-member remove " + std::to_string(member);
+  }
   const std::string spare = find_spare_member(survey, next);
-  return spare.empty() ? remedy_by_new_member() : spare;
+  if (!spare.empty()) return spare;
+  for (const Placement& placement : next.placements)
+    for (const Shortage& shortage : shortages(final_placement(placement), next.active_members()))
+      if (is_used(next, placement) && !shortage.dc.empty())
+        return remedy_by_new_member() + ", with a host in data centre " + shortage.dc;
+  return remedy_by_new_member();
 }
 
 std::string remedy_by_spare_member(const ClusterSurvey& survey) {
@@ -213,9 +241,11 @@ std::string remedy_by_fewer_replicas(const ClusterSurvey& survey, const std::str
     wanted.counts = present_counts(*map, living);
     wanted.n = static_cast<uint8_t>(living.table.front().slots.size());
   }
-  if (!with_changed_keyspace(*map, keyspace, {.n = wanted.n, .counts = wanted.counts}) &&
-      !KV_PLANTED(advise_without_trying))
-    return "";
+  const auto next = with_changed_keyspace(*map, keyspace, {.n = wanted.n, .counts = wanted.counts});
+  const bool is_refused =
+      !next ||
+      !full_members_needed(*next, *next->placement(wanted.id), full_members(survey)).empty();
+  if (is_refused && !KV_PLANTED(advise_without_trying)) return "";
   return alter_command_text(keyspace, wanted.n, wanted.counts);
 }
 

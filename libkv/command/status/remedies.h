@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "libkv/command/status/cluster_survey.h"
+#include "libkv/ring/ring_moves.h"
 
 namespace kv {
 
@@ -28,6 +29,7 @@ std::string on_its_host(const ClusterSurvey& survey, MemberNumber member);
 /// Returns true if the member's kv-node finds too little free space, or its writes fail for lack of
 /// space although the file system reports some, as under a quota or without free inodes.
 bool has_full_disk(const ClusterSurvey& survey, MemberNumber member);
+FullMembers full_members(const ClusterSurvey& survey);
 
 /// Returns the voters that are dead, or run without their stored votes. Starting them cannot
 /// restore a majority.
@@ -39,11 +41,12 @@ std::set<PartitionKey> partitions_at_stake(const ClusterSurvey& survey, const Cl
                                            MemberNumber member);
 
 /// Returns the command that gives up a member whose machine is lost, or the recipe for kv-recover
-/// if the voters have no majority without it.
+/// if the voters have no majority without it. That command cannot be undone, so for a member that
+/// has only just stopped, it returns the recipe that explains the choice.
 std::string remedy_for_loss(const ClusterSurvey& survey, MemberNumber member);
 
 /// Returns the next command that relieves a member on whose full disk no space can be freed. Empty
-/// if it is leaving already, or takes over from a dead member: that move cannot be undone.
+/// if it is leaving already, and needs nothing else.
 std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber member);
 
 /// Returns the command that lets a present member hold replicas that lack a host: one that is

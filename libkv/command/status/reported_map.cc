@@ -23,19 +23,44 @@ std::vector<MemberNumber> numbers_at(const Report& report, ReportPath path) {
   return numbers;
 }
 
+std::optional<Quorum> by_dc_at(const Report& report, ReportPath path) {
+  for (const Quorum quorum : {Quorum::local, Quorum::each})
+    if (text_at(report, path) == to_string(quorum)) return quorum;
+  return std::nullopt;
+}
+
+void add_pending_quorums(const Report& report, Keyspace* keyspace) {
+  PendingQuorums& pending = keyspace->pending.emplace();
+  pending.awaits_hints = text_at(report, {"pending", "awaits"}) == "hints";
+  for (const Report& w : elements_at(report, {"pending", "earlier"}))
+    pending.earlier.push_back({narrow_at<uint8_t>(w, {"lacking"}), by_dc_at(w, {"w_quorum"})});
+  if (!flag_at(report, {"pending", "holds_r"})) return;
+  pending.r = {keyspace->r, keyspace->r_quorum};
+  keyspace->r =
+      std::min(narrow_at<uint8_t>(report, {"now", "r"}), narrow_at<uint8_t>(report, {"n"}));
+  keyspace->r_quorum = by_dc_at(report, {"now", "r_quorum"});
+}
+
 /// Also completes the keyspace's placement, whose counts and target only this report has.
 void add_reported_keyspace(const Report& report, ClusterMap* map) {
   Keyspace& keyspace = map->keyspaces.emplace_back();
   keyspace.id = narrow_at<KeyspaceId>(report, {"id"});
   keyspace.name = text_at(report, {"name"});
+  keyspace.kind = text_at(report, {"kind"}) == "cp" ? KeyspaceKind::cp : KeyspaceKind::ap;
   keyspace.placement = narrow_at<PlacementId>(report, {"placement"});
   keyspace.r = narrow_at<uint8_t>(report, {"r"});
   keyspace.w = narrow_at<uint8_t>(report, {"w"});
+  keyspace.r_quorum = by_dc_at(report, {"r_quorum"});
+  keyspace.w_quorum = by_dc_at(report, {"w_quorum"});
+  keyspace.strict = flag_at(report, {"strict"});
+  keyspace.has_loss = flag_at(report, {"has_loss"});
+  if (report.find("pending") != nullptr) add_pending_quorums(report, &keyspace);
   const auto placement = std::ranges::find(map->placements, keyspace.placement, &Placement::id);
   if (placement == map->placements.end()) return;
   const Placement wanted = placement_of_report(report);
   placement->counts = wanted.counts;
-  if (report.find("now") == nullptr) return;
+  placement->n_origin = wanted.n_origin;
+  if (!is_n_changing(report)) return;
   keyspace.target_r = std::exchange(keyspace.r, narrow_at<uint8_t>(report, {"now", "r"}));
   keyspace.target_w = std::exchange(keyspace.w, narrow_at<uint8_t>(report, {"now", "w"}));
   placement->target_n = wanted.n;
@@ -44,6 +69,10 @@ void add_reported_keyspace(const Report& report, ClusterMap* map) {
 }
 
 }  // namespace
+
+bool is_n_changing(const Report& keyspace) {
+  return keyspace.find("now") != nullptr && !flag_at(keyspace, {"now", "n_is_final"});
+}
 
 Placement table_of_report(const Report& report) {
   Placement placement;
@@ -65,6 +94,8 @@ Placement table_of_report(const Report& report) {
     row.fallbacks = numbers_at(reported, {"fallbacks"});
     row.leaving = numbers_at(reported, {"leaving"});
   }
+  for (const Report& loss : elements_at(report, {"losses"}))
+    placement.losses[narrow_at<PartitionId>(loss, {"partition"})] = number_at(loss, {"epoch"});
   return placement;
 }
 
@@ -84,23 +115,33 @@ std::vector<MemberInfo> members_of_report(const Report& ring) {
 Placement placement_of_report(const Report& keyspace) {
   Placement placement;
   placement.n = narrow_at<uint8_t>(keyspace, {"n"});
+  for (const NOrigin origin : {NOrigin::chosen, NOrigin::automatic})
+    if (text_at(keyspace, {"n_origin"}) == to_string(origin)) placement.n_origin = origin;
   if (const Report* counts = keyspace.find("copies_by_dc"))
     for (const auto& [dc, copies] : counts->members())
       placement.counts.push_back({dc, static_cast<uint8_t>(copies.as_unsigned().value_or(0))});
   return placement;
 }
 
-std::optional<ClusterMap> map_of_report(const Report& ring) {
+ClusterMap unchecked_map_of_report(const Report& ring) {
   ClusterMap map;
   map.cluster = ClusterId::from_hex(text_at(ring, {"cluster"})).value_or(ClusterId());
   map.epoch = number_at(ring, {"epoch"});
   map.partition_bits = static_cast<uint8_t>(std::countr_zero(number_at(ring, {"partitions"})));
+  if (text_at(ring, {"release"}) == release_text(kOldestServedRelease))
+    map.release = kOldestServedRelease;
+  map.moves_paused = flag_at(ring, {"moves_paused"});
   map.members = members_of_report(ring);
   map.voters = numbers_at(ring, {"voters"});
   for (const Report& placement : elements_at(ring, {"placements"}))
     map.placements.push_back(table_of_report(placement));
   for (const Report& keyspace : elements_at(ring, {"keyspaces"}))
     add_reported_keyspace(keyspace, &map);
+  return map;
+}
+
+std::optional<ClusterMap> map_of_report(const Report& ring) {
+  ClusterMap map = unchecked_map_of_report(ring);
   if (!check(map)) return std::nullopt;
   return map;
 }

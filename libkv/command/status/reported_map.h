@@ -13,6 +13,12 @@ namespace kv {
 /// leaves out, such as endpoints and clients, so it must not be proposed.
 std::optional<ClusterMap> map_of_report(const Report& ring);
 
+/// The same for callers that only read it, and do not need it to be valid.
+ClusterMap unchecked_map_of_report(const Report& ring);
+
+/// Returns true if a keyspace's report shows that its N is changing.
+bool is_n_changing(const Report& keyspace);
+
 /// Returns the table of an element of the report's `placements`.
 Placement table_of_report(const Report& report);
 

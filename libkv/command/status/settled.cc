@@ -9,6 +9,9 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/findings.h"
 #include "libkv/command/status/remedies.h"
+#include "libkv/command/status/reported_map.h"
+#include "libkv/ring/member_checks.h"
+#include "libkv/ring/raise_copies.h"
 #include "libkv/ring/ring_moves.h"
 
 namespace kv {
@@ -199,10 +202,19 @@ std::vector<std::string> missing_work(const ClusterSurvey& survey, Duration wait
   for (const MemberNumber voter : barred_voters(survey))
     if (!is_declared_dead(survey, voter))
       missing.push_back(member_text(voter) + " has lost its vote, and has not got it back yet");
-  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"}))
-    if (keyspace.find("now") != nullptr)
-      missing.push_back("N of keyspace " + text_at(keyspace, {"name"}) + " is still changing to " +
+  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"})) {
+    const std::string name = text_at(keyspace, {"name"});
+    if (is_n_changing(keyspace))
+      missing.push_back("N of keyspace " + name + " is still changing to " +
                         shown_at(keyspace, {"n"}));
+    if (keyspace.find("pending") != nullptr)
+      missing.push_back("the quorums of keyspace " + name + " are still changing");
+  }
+  const ClusterMap reported = unchecked_map_of_report(survey.ring);
+  for (const Placement& placement : reported.placements)
+    if (automatic_n(reported, placement) != 0)
+      missing.push_back("N of keyspace " + keyspaces_in(reported, {{placement.id, 0}}) +
+                        " is still to rise");
   std::map<MemberNumber, RootsOfMember> roots;
   for (const MemberSurvey& member : survey.members) {
     owed_by_member(member, &missing);

@@ -462,6 +462,8 @@ bool ScanMachine::accepts_gaps(const Step& step) {
 }
 
 std::string ScanMachine::gaps_text() const {
+  if (gaps_.members.empty())
+    return "a write quorum has lost data, and kv-member accept-loss has not accepted that yet";
   std::string members;
   for (const MemberNumber member : gaps_.members)
     members += (members.empty() ? "" : ", ") + std::to_string(member);
@@ -602,6 +604,8 @@ void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
     suspect_ = {key, std::move(merged), 0};
     return read_again(step);
   }
+  if (!merged.intent && step.at.doubts_expiry_in(merged))
+    return frontier_ ? finish_page(true, step) : fail(Answer::unavailable, kTimeIsDisputed, step);
   frontier_ = std::string(key.view());
   ++looked_at_;
   const auto visible = request_.shows_equal ? living_siblings(merged, step.at.wall)

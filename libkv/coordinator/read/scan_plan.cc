@@ -7,6 +7,7 @@
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/ring/quorum_change.h"
 
 namespace kv {
 
@@ -147,20 +148,19 @@ std::vector<MemberNumber> other_holders(const ClusterMap& map, const PartitionRo
 
 /// Returns the rule by which a put of any client is acknowledged, with a part for each data centre
 /// if one of them suffices.
-std::optional<QuorumRule> acknowledging_rule(const ScanPlan& plan, std::span<const Slot> slots,
-                                             Access access) {
-  const Keyspace& keyspace = *plan.keyspace;
-  if (keyspace.kind == KeyspaceKind::cp)
+std::optional<QuorumRule> acknowledging_rule(const ScanPlan& plan, const QuorumSetting& w,
+                                             std::span<const Slot> slots, Access access) {
+  if (plan.keyspace->kind == KeyspaceKind::cp)
     return rule_by_number(Quorum::majority, slots.size() / 2 + 1, access, slots);
-  if (!keyspace.w_quorum) return rule_by_number(Quorum::keyspace, keyspace.w, access, slots);
+  if (!w.by_dc) return rule_by_number(Quorum::keyspace, w.number, access, slots);
   return rule_by_dc(Quorum::each, access, slots, [&plan](MemberNumber member) {
     return MemberPlace{slot_candidate(plan, member).dc};
   });
 }
 
 /// Returns true if these slots, and so many holders of hints, can acknowledge a put of any client.
-bool can_acknowledge(const ScanPlan& plan, const PartitionRow& row, QuorumRule::Slots slots,
-                     size_t holders) {
+bool can_acknowledge(const ScanPlan& plan, const QuorumSetting& w, const PartitionRow& row,
+                     QuorumRule::Slots slots, size_t holders) {
   // A put may date from when its data centre had one replica more or fewer. If the number is even
   // now, only half of the replicas are then sure to have it.
   const auto is_half_unread = [slots](const QuorumRule::Part& centre) {
@@ -168,21 +168,20 @@ bool can_acknowledge(const ScanPlan& plan, const PartitionRow& row, QuorumRule::
   };
   const auto is_met = [&](const std::optional<QuorumRule>& rule) {
     if (!rule) return true;
-    if (!plan.keyspace->w_quorum) return rule->is_met(slots, holders);
-    return plan.keyspace->w_quorum == Quorum::local
-               ? std::ranges::any_of(rule->parts(), is_half_unread)
-               : std::ranges::all_of(rule->parts(), is_half_unread);
+    if (!w.by_dc) return rule->is_met(slots, holders);
+    return w.by_dc == Quorum::local ? std::ranges::any_of(rule->parts(), is_half_unread)
+                                    : std::ranges::all_of(rule->parts(), is_half_unread);
   };
   if (std::ranges::all_of(row.slots, &Slot::is_stable))
-    return is_met(acknowledging_rule(plan, row.slots, Access::write));
+    return is_met(acknowledging_rule(plan, w, row.slots, Access::write));
   // Earlier puts have met the quorum from before a drop or a move. Other members may have a later
   // map, and count only the slots that stay, as reads do here.
   std::vector<Slot> earlier = row.slots;
   for (Slot& slot : earlier)
     slot.stage = slot.successor != 0 ? SlotStage::write_both : SlotStage::stable;
   const bool drops = std::ranges::any_of(row.slots, &Slot::is_dropping);
-  return is_met(acknowledging_rule(plan, earlier, Access::write)) ||
-         is_met(acknowledging_rule(plan, row.slots, drops ? Access::read : Access::write));
+  return is_met(acknowledging_rule(plan, w, earlier, Access::write)) ||
+         is_met(acknowledging_rule(plan, w, row.slots, drops ? Access::read : Access::write));
 }
 
 }  // namespace
@@ -265,10 +264,16 @@ std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum
 }
 
 ScanGaps gaps_of(const ScanPlan& plan, const Answering& replicas, const Answering& hints) {
-  const bool has_hints =
-      plan.keyspace->kind == KeyspaceKind::ap && counts_hints(*plan.keyspace, 0, false);
+  const Keyspace& keyspace = *plan.keyspace;
+  const bool has_hints = keyspace.kind == KeyspaceKind::ap &&
+                         (counts_hints(keyspace, 0, false) || keyspace.awaits_hints());
+  const std::vector<QuorumSetting> quorums = write_quorums(keyspace, *plan.placement);
   ScanGaps gaps;
   for (PartitionId partition = plan.span.first; partition < plan.span.end; ++partition) {
+    if (keyspace.has_loss && plan.placement->losses.contains(partition)) {
+      ++gaps.partitions;
+      continue;
+    }
     const auto is_in = [partition](const Answering& answering, MemberNumber member) {
       const auto found = answering.find(member);
       return found != answering.end() && !found->second->contains(partition);
@@ -285,7 +290,10 @@ ScanGaps gaps_of(const ScanPlan& plan, const Answering& replicas, const Answerin
       slots |= static_cast<QuorumRule::Slots>(1U << i);
       unread.insert(reader);
     }
-    if (unread.empty() || !can_acknowledge(plan, row, slots, holders)) continue;
+    const auto suffices = [&](const QuorumSetting& w) {
+      return can_acknowledge(plan, w, row, slots, holders);
+    };
+    if (unread.empty() || std::ranges::none_of(quorums, suffices)) continue;
     ++gaps.partitions;
     gaps.members.merge(unread);
   }

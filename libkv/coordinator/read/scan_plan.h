@@ -65,7 +65,8 @@ size_t partitions_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
 std::set<std::string> dcs_lacking(const ScanPlan& plan, const ScanQuorum& quorum,
                                   const Answering& answering);
 
-/// The partitions in which members that were not read could have acknowledged a write on their own.
+/// The partitions in which members that were not read could have acknowledged a write on their own,
+/// and those that have a recorded loss.
 struct ScanGaps {
   size_t partitions = 0;
   std::set<MemberNumber> members;

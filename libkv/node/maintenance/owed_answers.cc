@@ -5,6 +5,7 @@
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
 #include "libkv/protocol/messages/answer_to.h"
+#include "libkv/ring/quorum_change.h"
 #include "libkv/ring/row_sync.h"
 
 namespace kv {
@@ -95,6 +96,7 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
       told.silent.push_back(partition);
   }
   for (const Placement& placement : core_.partitions.map->placements) {
+    const bool needs_handoff = awaits_hints(*core_.partitions.map, placement.id);
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionKey partition{placement.id, id};
       // No replica is given up while one that is to replace it does not count, or may be damaged.
@@ -104,7 +106,8 @@ void OwedAnswers::on(Asker asker, const msg::MoveStatus& request, Instant) {
           !contains(told.filling, partition))
         told.filling.push_back(partition);
       const bool leaves = standing_of(placement.table[id], core_.partitions.member).leaving;
-      if (leaves && core_.partitions.hint_tally.may_hold(partition))
+      if (leaves ? core_.partitions.hint_tally.may_hold(partition)
+                 : needs_handoff && core_.partitions.hint_tally.may_deliver(partition))
         told.hints.push_back(partition);
     }
   }

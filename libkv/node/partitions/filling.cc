@@ -12,8 +12,8 @@ void Filling::set_map(const ClusterMap& map, MemberNumber member) {
   for (const Placement& placement : map.placements) {
     for (PartitionId id = 0; id < placement.table.size(); ++id) {
       const PartitionRow& row = placement.table[id];
-      if (!standing_of(row, member).filling && !must_sync(map, row, member)) continue;
       const PartitionKey partition{placement.id, id};
+      if (!standing_of(row, member).filling && !must_sync(map, partition, member)) continue;
       const auto known = before.find(partition);
       const bool stands = known != before.end() && known->second.changed == row.changed;
       copies_[partition] = {row.changed, stands && known->second.level};

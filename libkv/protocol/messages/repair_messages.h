@@ -345,7 +345,7 @@ struct MoveStatusTold {
   Answer answer = Answer::ok;
   Epoch epoch = 0;                    ///< Of the map that the node holds durably.
   std::vector<PartitionKey> filling;  ///< As in MoveWord.
-  std::vector<PartitionKey> hints;    ///< It is leaving these, and still holds hints.
+  std::vector<PartitionKey> hints;    ///< As in MoveWord.
   /// Copies with linearizable keys that had lost something: those that are not level yet, and those
   /// that are, and take part in rounds again once their row has changed.
   std::vector<PartitionKey> silent, returning;

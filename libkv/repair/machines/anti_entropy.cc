@@ -4,9 +4,6 @@
 #include <set>
 
 #include "libkv/base/planted.h"
-#include "libkv/ring/lost_slots.h"
-#include "libkv/ring/map_change.h"
-#include "libkv/ring/raise_copies.h"
 #include "libkv/ring/ring_moves.h"
 #include "libkv/ring/slot_members.h"
 
@@ -142,6 +139,7 @@ void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairAction
   // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
   for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
   for (const PartitionKey& partition : answer.refilling) refills_.tell_if_level(partition, actions);
+  refills_.record_losses(now, settings_.answer_timeout, actions);
   refills_.ask_for_consents(now, transfers_, settings_.answer_timeout, actions);
   damaged_.set(answer.damaged, now);
   look_after_damage(now, actions);
@@ -254,16 +252,13 @@ void AntiEntropy::enqueue(const RepairTask& task, bool urgent) {
 }
 
 PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) const {
-  PartitionExchange::Slots slots;
-  for (const Slot& slot : view_.map->row(partition)->slots) {
-    ++slots.slots;
-    slots.lost += view_.map->is_dead(slot.owner) ? 1 : 0;
-    if (view_.is_up(slot.owner, DaemonKind::node)) slots.owners.push_back(slot.owner);
-    if (view_.has_full_disk(slot.owner)) slots.full.push_back(slot.owner);
-    if (slot.successor != 0) slots.moving.push_back(slot);
+  PartitionExchange::Slots slots{view_.map->row(partition)->slots};
+  for (const MemberNumber member : holders_of(slots.slots)) {
+    if (!view_.is_up(member, DaemonKind::node))
+      (view_.map->is_dead(member) ? slots.dead : slots.down).push_back(member);
+    if (view_.has_full_disk(member)) slots.full.push_back(member);
   }
   slots.fillers = std::max<size_t>(fillers_, 1);
-  slots.majority = majority_of(view_.map->row(partition)->slots);
   slots.loss_is_accepted = refills_.has_consent(partition);
   return slots;
 }
@@ -409,11 +404,11 @@ void AntiEntropy::look_again_if_due(Instant now) {
   }
 }
 
-/// True if the own copy has lost data, and another one is on a disk that takes no values.
+/// Returns true if the own replica is to be filled or brought in sync, and has space, while another
+/// one has none. Rounds may then be unable to succeed.
 bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const {
   const auto is_full = [this](MemberNumber member) { return view_.has_full_disk(member); };
-  return refills_.has_lost_data(partition) && refills_.contains(partition) &&
-         peers_.filled_slot(partition) == nullptr &&
+  return refills_.contains(partition) && !is_full(self_) &&
          std::ranges::any_of(peers_.other_slots(partition), is_full);
 }
 
@@ -528,9 +523,6 @@ void AntiEntropy::reap(Instant now, RepairActions* actions) {
       wake_ = std::min(wake_, look_at);
       continue;
     }
-    // A peer that refills lacks records, so a copy that is equal to it may lack them, too.
-    const bool fills = peers_.filled_slot(ended.task.partition) != nullptr;
-    if (fills && ended.exchange->peer_refills() && !KV_PLANTED(fill_from_a_part)) continue;
     if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
     (ended.exchange->leaves_peer_behind() ? proofs_.taken_at : proofs_.equal_at)[ended.task] =
         ended.began;

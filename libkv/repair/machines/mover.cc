@@ -15,6 +15,8 @@ bool includes(const std::set<MemberNumber>& all, const std::set<MemberNumber>& s
 
 void Mover::on_view(const View& view, Instant now, RepairActions* actions) {
   if (view.epoch() == view_.epoch() && view.liveness == view_.liveness) return;
+  // An admin's change may be the cure for the rows that have kept the others waiting.
+  if (view.map && view_.map && view.map->members != view_.map->members) pause_ = Duration::zero();
   view_ = view;
   // Answers to earlier questions are outdated.
   asked_.clear();
@@ -65,7 +67,8 @@ void Mover::on_status(const msg::MoveStatusTold& told, Instant now, RepairAction
     words_[member] = {{told.filling.begin(), told.filling.end()},
                       {told.hints.begin(), told.hints.end()},
                       {told.silent.begin(), told.silent.end()},
-                      {told.returning.begin(), told.returning.end()}};
+                      {told.returning.begin(), told.returning.end()},
+                      view_.has_full_disk(member)};
   }
   if (asked_.empty()) decide(now, actions);
 }
@@ -87,17 +90,17 @@ void Mover::decide(Instant now, RepairActions* actions) {
   if (step.next) return propose(std::move(*step.next), now, actions);
   if (RingStep begun = begin_more(); begun.next)
     return propose(std::move(*begun.next), now, actions);
-  if (step.waiting == 0 && all_told()) rest(now);
+  if (step.waiting == 0 && !step.awaits_quorums && all_told()) rest(now);
 }
 
-/// `waiting` leaves out the work of kv-repairs that are down. Their return changes the view.
+/// `waiting` leaves out the members that cannot work. The view changes when they can again.
 RingStep Mover::due_steps() const {
   RingStep step = take_steps(*view_.map, words_);
-  const auto is_stalled = [this](const auto& entry) { return !has_repair(entry.first); };
+  const auto is_stalled = [this](const auto& entry) { return !can_work(entry.first); };
   if (step.waiting > 0 && std::any_of(words_.begin(), words_.end(), is_stalled)) {
     MoveWords as_if_done = words_;
     for (auto& entry : as_if_done)
-      if (is_stalled(entry)) entry.second = {};
+      if (is_stalled(entry)) entry.second = {{}, {}, {}, {}, entry.second.is_full};
     step.waiting = take_steps(*view_.map, as_if_done).waiting;
   }
   take_back_copies(&step);
@@ -116,7 +119,7 @@ bool Mover::all_told() const {
 /// Copies with linearizable keys that had lost something, and are level again.
 void Mover::take_back_copies(RingStep* step) const {
   for (const auto& [member, word] : words_)
-    if (has_repair(member)) step->waiting += word.silent.size();
+    if (can_work(member)) step->waiting += word.silent.size();
   // If other steps are due, these follow with the next change, and must not delay it.
   if (!step->next) step->next = with_copies_taken_back();
 }
@@ -132,7 +135,7 @@ std::optional<ClusterMap> Mover::with_copies_taken_back() const {
 
 bool Mover::has_refills() const {
   return std::ranges::any_of(words_, [this](const auto& entry) {
-    return has_repair(entry.first) && !entry.second.silent.empty();
+    return can_work(entry.first) && !entry.second.silent.empty();
   });
 }
 
@@ -164,11 +167,14 @@ RingStep Mover::turn_back() {
 
 RingStep Mover::begin_more() {
   std::set<MemberNumber> ready = this->ready();
-  const bool is_known = begun_epoch_ == view_.epoch() && includes(begun_ready_, ready);
+  FullMembers full = full_members(words_);
+  const bool is_known =
+      begun_epoch_ == view_.epoch() && includes(begun_ready_, ready) && begun_full_ == full;
   if (is_known) return {};
   begun_epoch_ = view_.epoch();
   begun_ready_ = std::move(ready);
-  return begin_moves(*view_.map, begun_ready_);
+  begun_full_ = std::move(full);
+  return begin_moves(*view_.map, begun_ready_, begun_full_);
 }
 
 void Mover::propose(ClusterMap map, Instant now, RepairActions* actions) {

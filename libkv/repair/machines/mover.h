@@ -12,8 +12,8 @@
 //
 // Each change of rows makes requests plan anew, so few of them take many steps: where some
 // partitions are done and others are not, it waits, and longer each time. It does not wait for the
-// rows of a member whose kv-repair is down: only that daemon fills its copies and delivers its
-// hints. A step back from a drop is taken at once.
+// rows of a member whose disk is full, or whose kv-repair is down: only that daemon fills its
+// copies and delivers its hints. A step back from a drop is taken at once.
 //
 // Pure.
 #pragma once
@@ -63,7 +63,9 @@ class Mover {
   void decide(Instant now, RepairActions* actions);
   bool all_told() const;
   RingStep due_steps() const;
-  bool has_repair(MemberNumber member) const { return view_.is_up(member, DaemonKind::repair); }
+  bool can_work(MemberNumber member) const {
+    return view_.is_up(member, DaemonKind::repair) && !view_.has_full_disk(member);
+  }
   void take_back_copies(RingStep* step) const;
   std::optional<ClusterMap> with_copies_taken_back() const;
   bool has_refills() const;
@@ -89,6 +91,7 @@ class Mover {
   Instant partly_at_{};    ///< Then some steps are taken though others are not due.
   Epoch begun_epoch_ = 0;  ///< By this map, and with these ready, nothing was to begin.
   std::set<MemberNumber> begun_ready_;
+  FullMembers begun_full_;
   std::vector<MemberInfo> served_;  ///< With these, and those ready, no move was in vain.
   std::set<MemberNumber> served_ready_;
   uint64_t changes_ = 0;

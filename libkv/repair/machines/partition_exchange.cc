@@ -44,11 +44,10 @@ PartitionExchange::PartitionExchange(PartitionKey partition, MemberNumber self, 
       sides_(2) {
   sides_[0].member = self;
   sides_[1].member = peer;
-  for (const MemberNumber owner : slots_.owners) {
-    const bool is_known = std::any_of(sides_.begin(), sides_.end(),
-                                      [owner](const Side& side) { return side.member == owner; });
-    if (!is_known) sides_.emplace_back().member = owner;
-  }
+  for (const Slot& slot : slots_.slots)
+    for (const MemberNumber member : {slot.owner, reader_of(slot)})
+      if (slots_.is_up(member) && !std::ranges::contains(sides_, member, &Side::member))
+        sides_.emplace_back().member = member;
 }
 
 void PartitionExchange::mend_only(std::vector<uint32_t> leaves) {
@@ -117,7 +116,7 @@ void PartitionExchange::leave_out_awaited_slots() {
   for (const auto& [id, awaited] : std::exchange(awaited_, {}))
     silent.push_back(sides_[awaited.side].member);
   std::erase_if(sides_, [&](const Side& side) { return contains(silent, side.member); });
-  std::erase_if(slots_.owners, [&](MemberNumber owner) { return contains(silent, owner); });
+  slots_.down.append_range(silent);
 }
 
 void PartitionExchange::on_transfers(const Transfers& transfers) {
@@ -253,8 +252,8 @@ bool PartitionExchange::begin_stream(RepairActions* actions) {
     return false;
   if (!copy_ && copy_pace_ != nullptr && settings_.records_per_copied_page > 0) {
     copy_
-        .emplace(TableCopy::Plan{partition_, peer_, sides_[0].member, epoch_, slots_.owners,
-                                 slots_.majority, settings_.records_per_copied_page,
+        .emplace(TableCopy::Plan{partition_, peer_, sides_[0].member, epoch_, slots_.owners(),
+                                 slots_.majority(), settings_.records_per_copied_page,
                                  own.keys > peers.keys / 2},
                  ids_, copy_pace_, page_size_)
         .start(actions);
@@ -534,10 +533,11 @@ void PartitionExchange::level_register(size_t index, RepairActions* actions) {
   const RegisterChoice choices(slots_, replicas, met_doubt_);
   RegisterChoice::Choice choice = choices.for_both();
   const bool only_refills = choice.fetched == nullptr && refills_without_rounds_;
-  if (only_refills) choice = choices.for_refill();
+  if (only_refills) choice = choices.for_own();
   if (choice.fetched == nullptr) {
-    // A round is to agree on it, and another exchange finds it.
-    if (!choices.is_round_refused()) actions->to_agree.push_back(fetching_[index]);
+    // A round is to agree on it, and another exchange finds it. Even one that a full disk refuses
+    // brings the newest record to the own replica.
+    if (only_refills || !choices.is_round_refused()) actions->to_agree.push_back(fetching_[index]);
     lacks_agreement_ = true;
     return;
   }

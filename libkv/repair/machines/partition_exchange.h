@@ -84,9 +84,9 @@ class PartitionExchange {
   void let_peer_fetch(bool does) { peer_fetches_ = does; }
   /// True if any record was left so. Then `equal` proves nothing.
   bool is_partial() const { return is_partial_; }
-  /// Where no majority holds a linearizable key, the own copy takes the newest record of the other
-  /// slots, and no round is asked for. REQUIRES: the own copy has lost data, and takes part in no
-  /// round until it has been compared after a change of the row.
+  /// Where no majority holds a linearizable key, it is enough that the own replica gets the newest
+  /// record. REQUIRES: if it has lost data, it takes part in no round until it has been compared
+  /// after a change of the row.
   void refill_without_rounds() { refills_without_rounds_ = true; }
   /// True if the peer was not given some records, because of a full disk. Then `equal` means only
   /// that the own copy has all that the peer has.

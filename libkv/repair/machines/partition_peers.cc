@@ -3,10 +3,7 @@
 #include <algorithm>
 
 #include "libkv/base/planted.h"
-#include "libkv/ring/lost_slots.h"
-#include "libkv/ring/map_change.h"
 #include "libkv/ring/raise_copies.h"
-#include "libkv/ring/ring_moves.h"
 #include "libkv/ring/row_sync.h"
 #include "libkv/ring/slot_members.h"
 

@@ -4,21 +4,24 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
-#include "libkv/ring/lost_slots.h"
+#include "libkv/ring/intact_replicas.h"
 #include "libkv/ring/map_change.h"
-#include "libkv/ring/raise_copies.h"
-#include "libkv/ring/ring_moves.h"
 #include "libkv/ring/row_sync.h"
-#include "libkv/ring/slot_members.h"
 
 namespace kv {
 
 std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant now) {
-  if (std::exchange(life_, listed.life) != listed.life) refilling_.clear();
-  // A replica that has only now lost data needs new proofs, whatever it was listed for before.
-  for (const PartitionKey& partition : listed.incomplete)
-    if (!incomplete_.contains(partition)) refilling_.erase(partition);
-  incomplete_ = {listed.incomplete.begin(), listed.incomplete.end()};
+  if (std::exchange(life_, listed.life) != listed.life) {
+    refilling_.clear();
+    incomplete_.clear();
+  }
+  const std::map<PartitionKey, Epoch> were_incomplete = std::exchange(incomplete_, {});
+  for (const PartitionKey& partition : listed.incomplete) {
+    const auto known = were_incomplete.find(partition);
+    incomplete_[partition] = known != were_incomplete.end() ? known->second : listed.epoch;
+    // A replica that has only now lost data needs new proofs, whatever it was listed for before.
+    if (known == were_incomplete.end()) refilling_.erase(partition);
+  }
   accepted_ = {listed.accepted.begin(), listed.accepted.end()};
   const bool moves_are_paused = peers_.view().map && peers_.view().map->moves_paused;
   const std::map<PartitionKey, Instant> before = std::exchange(refilling_, {});
@@ -26,10 +29,13 @@ std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant 
   for (const PartitionKey& partition : listed.refilling) {
     const auto known = before.find(partition);
     const Instant since = refilling_[partition] = known != before.end() ? known->second : now;
-    if (moves_are_paused && peers_.filled_slot(partition) != nullptr) continue;
-    for (const MemberNumber peer : peers_.sources(partition))
+    const bool fills = peers_.filled_slot(partition) != nullptr;
+    if (moves_are_paused && fills) continue;
+    // Nothing else compares a successor's replica, so it must look for the end of a peer's refill.
+    for (const MemberNumber peer : sources_of(partition, since))
       if (const RepairTask task{partition, peers_.self(), peer};
-          !proofs_.is_level_since(task, since))
+          !proofs_.is_level_since(task, since) ||
+          (fills && !proofs_.is_whole_since({partition, peer}, since)))
         tasks.push_back(task);
   }
   return tasks;
@@ -86,32 +92,83 @@ bool Refills::began_after(const PartitionKey& partition, Instant then) const {
   return since != refilling_.end() && since->second > then;
 }
 
-bool Refills::needs_whole_source(const PartitionKey& partition) const {
+std::set<MemberNumber> Refills::sources_of(const PartitionKey& partition, Instant since) const {
+  return needs_whole_source(partition, since) ? peers_.other_slots(partition)
+                                              : peers_.sources(partition);
+}
+
+/// Returns true if the own replica has lost data, or is being filled from one that has.
+bool Refills::needs_whole_source(const PartitionKey& partition, Instant since) const {
   const Placement* placement =
       peers_.view().map ? peers_.view().map->placement(partition.placement) : nullptr;
-  return incomplete_.contains(partition) && peers_.filled_slot(partition) == nullptr &&
-         placement != nullptr && is_used(*peers_.view().map, *placement) &&
-         !KV_PLANTED(hide_losses);
+  if (placement == nullptr || !is_used(*peers_.view().map, *placement)) return false;
+  if (peers_.filled_slot(partition) == nullptr)
+    return incomplete_.contains(partition) && !KV_PLANTED(hide_losses);
+  return !KV_PLANTED(fill_from_a_part) &&
+         std::ranges::any_of(peers_.sources(partition), [&](MemberNumber peer) {
+           return proofs_.is_level_since({partition, peers_.self(), peer}, since) &&
+                  !proofs_.is_whole_since({partition, peer}, since);
+         });
 }
 
 /// One whole source is enough, unless the copies that are dead or have lost data form a write
 /// quorum of a cp or strict keyspace: they may have acknowledged writes that no other copy has.
 bool Refills::has_whole_sources(const PartitionKey& partition, Instant since) const {
-  const std::vector<Slot>& slots = peers_.view().map->row(partition)->slots;
-  std::set<MemberNumber> whole = peers_.other_slots(partition);
-  std::erase_if(whole, [&](MemberNumber member) {
-    return !proofs_.is_whole_since({partition, member}, since);
+  const ClusterMap& map = *peers_.view().map;
+  const IntactReplicas intact(map, partition, [&](MemberNumber member) {
+    return proofs_.is_whole_since({partition, member}, since);
   });
-  if (whole.empty()) return false;
+  if (intact.count() == 0) return false;
   if (KV_PLANTED(let_the_dead_excuse_losses) &&
-      std::ranges::any_of(
-          slots, [this](const Slot& slot) { return peers_.view().map->is_dead(slot.owner); }))
+      std::ranges::any_of(intact.slots(),
+                          [&map](const Slot& slot) { return map.is_dead(slot.owner); }))
     return true;
-  return std::ranges::none_of(peers_.view().map->keyspaces, [&](const Keyspace& keyspace) {
-    return keyspace.placement == partition.placement &&
-           (keyspace.strict || keyspace.kind == KeyspaceKind::cp) &&
-           is_quorum_lost(*peers_.view().map, keyspace, slots, whole);
+  return std::ranges::none_of(keyspaces_with_loss(map, partition.placement, intact),
+                              [](const Keyspace* keyspace) { return stops_at_loss(*keyspace); });
+}
+
+/// Returns true if no sloppy keyspace has a known loss in the partition that the map lacks. A
+/// record from before the own replica lost its data does not count, as an admin may be about to
+/// accept it.
+bool Refills::is_loss_recorded(const PartitionKey& partition, Instant since) {
+  const ClusterMap& map = *peers_.view().map;
+  if (map.release < 8 || KV_PLANTED(forget_sloppy_losses)) return true;
+  const IntactReplicas intact(map, partition, [&](MemberNumber member) {
+    const auto found = proofs_.caught_up.find({partition, peers_.self(), member});
+    return proofs_.is_whole_since({partition, member}, since) ||
+           (found != proofs_.caught_up.end() && found->second.began >= since &&
+            found->second.peer_is_whole);
   });
+  const std::map<PartitionId, Epoch>& losses = map.placement(partition.placement)->losses;
+  const auto loss = losses.find(partition.partition);
+  const auto lost = incomplete_.find(partition);
+  const bool is_recent =
+      loss != losses.end() && (lost == incomplete_.end() || loss->second >= lost->second);
+  bool is_recorded = true;
+  for (const Keyspace* keyspace : keyspaces_with_loss(map, partition.placement, intact)) {
+    if (stops_at_loss(*keyspace) || (is_recent && keyspace->has_loss)) continue;
+    unrecorded_losses_[partition].insert(keyspace->id);
+    is_recorded = false;
+  }
+  return is_recorded;
+}
+
+void Refills::record_losses(Instant now, Duration timeout, RepairActions* actions) {
+  std::set<PartitionKey> partitions;
+  std::set<KeyspaceId> keyspaces;
+  for (auto& [partition, harmed] : std::exchange(unrecorded_losses_, {})) {
+    if (!refilling_.contains(partition) || has_consent(partition)) continue;
+    partitions.insert(partition);
+    keyspaces.merge(harmed);
+  }
+  const View& view = peers_.view();
+  if (partitions.empty() || (proposed_over_ == view.epoch() && now - proposed_at_ < timeout))
+    return;
+  proposed_over_ = view.epoch();
+  proposed_at_ = now;
+  actions->proposals.push_back(
+      {ids_.next(), timeout,
+       std::make_shared<const ClusterMap>(with_losses(*view.map, partitions, keyspaces))});
 }
 
 bool Refills::is_covered_by_consent(const ReplicaName& copy, Instant since) const {
@@ -130,7 +187,7 @@ bool Refills::is_loss_accepted(const PartitionKey& partition, Instant since) con
 /// All other slots count, not only those that are up: an acknowledged write may be on any W-1 of
 /// them. A successor's copy only has to be what the owner's is.
 bool Refills::is_level_with_all(const PartitionKey& partition, Instant since) const {
-  return std::ranges::all_of(peers_.sources(partition), [&](MemberNumber peer) {
+  return std::ranges::all_of(sources_of(partition, since), [&](MemberNumber peer) {
     return proofs_.is_level_since({partition, peers_.self(), peer}, since);
   });
 }
@@ -138,7 +195,7 @@ bool Refills::is_level_with_all(const PartitionKey& partition, Instant since) co
 /// True if the refill would end but for cp and strict keyspaces.
 bool Refills::has_caught_up(const PartitionKey& partition, Instant since) const {
   bool has_source = false;
-  for (const MemberNumber peer : peers_.sources(partition)) {
+  for (const MemberNumber peer : sources_of(partition, since)) {
     const auto found = proofs_.caught_up.find({partition, peers_.self(), peer});
     const bool is_recent = found != proofs_.caught_up.end() && found->second.began >= since;
     if (!is_recent && !proofs_.is_level_since({partition, peers_.self(), peer}, since))
@@ -153,17 +210,19 @@ void Refills::tell_if_level(const PartitionKey& partition, RepairActions* action
   const auto refilling = refilling_.find(partition);
   if (refilling == refilling_.end()) return;
   const Instant since = refilling->second;
-  const bool needs_source = needs_whole_source(partition) && !is_loss_accepted(partition, since);
+  const bool needs_source =
+      needs_whole_source(partition, since) && !is_loss_accepted(partition, since);
   const bool ends =
       is_level_with_all(partition, since) && (!needs_source || has_whole_sources(partition, since));
   if (!ends && !(needs_source && has_caught_up(partition, since))) return;
+  if (needs_source && !is_loss_recorded(partition, since)) return;
   msg::OwedPaid level;
   level.life = life_;
   level.id = ids_.next();
   level.epoch = peers_.view().epoch();
   const PartitionRow* row = peers_.view().map ? peers_.view().map->row(partition) : nullptr;
   const bool only_syncs = !incomplete_.contains(partition) && row != nullptr &&
-                          must_sync(*peers_.view().map, *row, peers_.self());
+                          must_sync(*peers_.view().map, partition, peers_.self());
   (!ends ? level.caught_up : only_syncs ? level.synced : level.level).push_back(partition);
   actions->sends.push_back({peers_.self(), std::move(level)});
   if (ends) refilling_.erase(refilling);

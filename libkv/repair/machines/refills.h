@@ -7,6 +7,12 @@
 // one was seen. Being equal to a node whose start has no verdict counts for nothing. A peer whose
 // disk is full need not become equal: a copy has caught up once it has all that the peer has.
 //
+// A successor needs only its owner, if that is intact. Otherwise it fills as a replica refills, so
+// it need not wait for a source whose own refill cannot end.
+//
+// A known loss in a sloppy keyspace (ring/intact_replicas.h) delays the end only until the cluster
+// map has recorded it.
+//
 // An admin's consent covers only the loss that was shown. It is stored at each replica that had
 // lost data, and a kv-node forgets it when it loses more. So a refill ends on consent only if every
 // other replica is whole, or still has its own consent after its data was copied.
@@ -38,6 +44,8 @@ class Refills {
   std::vector<RepairTask> on_consents(const msg::OwedTold& answer, RepairActions* actions);
   /// Tells the kv-node if the proofs end the partition's refill.
   void tell_if_level(const PartitionKey& partition, RepairActions* actions);
+  /// Proposes a map with the losses that tell_if_level() has found since the last call.
+  void record_losses(Instant now, Duration timeout, RepairActions* actions);
   /// These partitions begin again with the next list.
   template <typename Predicate>
   void forget_if(const Predicate& matches) {
@@ -46,9 +54,6 @@ class Refills {
 
   bool contains(const PartitionKey& partition) const { return refilling_.contains(partition); }
   bool began_after(const PartitionKey& partition, Instant then) const;
-  bool has_lost_data(const PartitionKey& partition) const {
-    return incomplete_.contains(partition);
-  }
   bool has_consent(const PartitionKey& partition) const { return accepted_.contains(partition); }
   uint64_t life() const { return life_; }  ///< As in msg::OwedTold.
 
@@ -59,8 +64,10 @@ class Refills {
     std::vector<PartitionKey> partitions;  ///< These were in sync with all sources by then.
   };
 
-  bool needs_whole_source(const PartitionKey& partition) const;
+  std::set<MemberNumber> sources_of(const PartitionKey& partition, Instant since) const;
+  bool needs_whole_source(const PartitionKey& partition, Instant since) const;
   bool has_whole_sources(const PartitionKey& partition, Instant since) const;
+  bool is_loss_recorded(const PartitionKey& partition, Instant since);
   bool is_covered_by_consent(const ReplicaName& copy, Instant since) const;
   bool is_loss_accepted(const PartitionKey& partition, Instant since) const;
   bool is_level_with_all(const PartitionKey& partition, Instant since) const;
@@ -71,7 +78,11 @@ class Refills {
   RepairRequestIds& ids_;
   uint64_t life_ = 0;
   std::map<PartitionKey, Instant> refilling_;  // Since when each has been listed.
-  std::set<PartitionKey> incomplete_, accepted_;
+  std::map<PartitionKey, Epoch> incomplete_;   // The epoch at which each was first listed.
+  std::set<PartitionKey> accepted_;
+  std::map<PartitionKey, std::set<KeyspaceId>> unrecorded_losses_;
+  Epoch proposed_over_ = 0;
+  Instant proposed_at_{};
   std::map<MemberNumber, ConsentQuery> consent_queries_;
   std::map<ReplicaName, Instant> consent_at_;  // When a peer was asked that then had a consent.
 };

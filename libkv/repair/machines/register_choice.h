@@ -4,20 +4,27 @@
 #include <span>
 #include <vector>
 
+#include "libkv/base/contains.h"
 #include "libkv/repair/machines/repair_actions.h"
+#include "libkv/ring/slot_members.h"
 
 namespace kv {
 
-/// `owners`: of the slots, those that are up, each as often as it has one; a majority of all
-/// `slots` decides. `lost`: slots whose owner is dead. `fillers`: members that fill copies now,
-/// of any partition.
+/// A partition's slots, and the state of their members when an exchange begins.
 struct PartitionSlots {
-  std::vector<MemberNumber> owners;
-  size_t slots = 0, lost = 0, fillers = 1;
-  bool loss_is_accepted = false;  ///< An admin has agreed that what is left counts.
-  size_t majority = slots / 2 + 1;
-  std::vector<Slot> moving = {};        ///< In a round, these count only with their successor.
-  std::vector<MemberNumber> full = {};  ///< The owners whose disks take no new values.
+  std::vector<Slot> slots;
+  std::vector<MemberNumber> dead = {};
+  std::vector<MemberNumber> down = {};  ///< These are not dead, and are not asked.
+  std::vector<MemberNumber> full = {};  ///< Their disks take no new values.
+  bool loss_is_accepted = false;        ///< An admin has agreed that what is left counts.
+  size_t fillers = 1;                   ///< The members that fill replicas now, of any partition.
+
+  bool is_up(MemberNumber member) const {
+    return !contains(dead, member) && !contains(down, member);
+  }
+  /// Returns the owners that are up, each as often as it has a slot.
+  std::vector<MemberNumber> owners() const;
+  size_t majority() const { return majority_of(slots); }
 };
 
 class RegisterChoice {
@@ -37,24 +44,29 @@ class RegisterChoice {
 
   /// Returns the record that both may get.
   Choice for_both() const;
-  /// Returns the record that the own replica may get if it refills without rounds. REQUIRES:
-  /// for_both() has none.
-  Choice for_refill() const;
+  /// Returns a record that the own replica may get, and with which it lacks nothing that was agreed
+  /// on. That needs no round. REQUIRES: for_both() has none.
+  Choice for_own() const;
   /// Returns true if a round would fail because of full disks. It would still rewrite the value at
   /// the other replicas, so none should be asked for.
   bool is_round_refused() const;
 
  private:
+  const msg::FetchedRecord* answer_of(MemberNumber member) const;
+  bool has_data(MemberNumber member) const;
   const msg::FetchedRecord* agreed_on(bool none_can_agree) const;
   const msg::FetchedRecord* newest_vote() const;
   const msg::FetchedRecord* newest_left() const;
-  size_t slots_with_silent_successor() const;
+  size_t holders_of(const msg::FetchedRecord& fetched) const;
+  bool can_run_rounds() const;
 
   const PartitionSlots& slots_;
   const std::span<const Replica> replicas_;
   const bool met_doubt_;
-  std::vector<const msg::FetchedRecord*> votes_;  // One for each slot whose replica counts.
-  size_t lost_;
+  const size_t majority_ = slots_.majority();
+  std::vector<const msg::FetchedRecord*> votes_;  // One for each intact slot that has answered.
+  size_t lost_ = 0;                               // The slots that are not intact.
+  bool are_all_lost_dead_ = true;
   Round round_ = ~Round{0};
 };
 

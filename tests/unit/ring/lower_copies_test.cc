@@ -20,16 +20,6 @@ const PartitionRow& first_row(const ClusterMap& map) {
   return map.placement(map.keyspace("default")->placement)->table[0];
 }
 
-ClusterMap altered(const ClusterMap& map, const KeyspaceChange& change) {
-  return with_changed_keyspace(map, "default", change).value();
-}
-
-ClusterMap finished(ClusterMap map) {
-  while (advance_moves(&map)) {
-  }
-  return map;
-}
-
 /// Members 1 to 3 are in data centre a, 4 to 6 in b, and 7 to 9 in c.
 ClusterMap map_of_three_centres(const WantedKeyspace& keyspace) {
   ClusterMap map = map_with(9, {.name = "other"});
@@ -38,12 +28,6 @@ ClusterMap map_of_three_centres(const WantedKeyspace& keyspace) {
   for (MemberInfo& member : map.members)
     member.labels.dc = std::string(1, static_cast<char>('a' + (member.number - 1) / 3));
   return with_keyspace(map, keyspace).value();
-}
-
-MoveWords words_of_all(const ClusterMap& map) {
-  MoveWords words;
-  for (const MemberInfo& member : map.members) words[member.number] = {};
-  return words;
 }
 
 /// Follows every write that a quorum of the first row may have acknowledged, through a series of
@@ -122,7 +106,8 @@ class WrittenSets {
     Bits holders = 0, synced = 0;
     for (const MemberNumber member : holders_of(row.slots)) holders |= 1U << member;
     for (const Slot& slot : old.slots)
-      if ((is_filled || is_synced || is_moved) && must_sync(before, old, slot.owner))
+      if ((is_filled || is_synced || is_moved) &&
+          must_sync(before, {before.keyspace("default")->placement, 0}, slot.owner))
         synced |= 1U << slot.owner;
     if (is_moved && synced != 0) synced |= 1U << moved->successor;
     const bool fills_from_all = is_filled && (synced != 0 || has_two_slots(old, filling->owner));

@@ -43,11 +43,11 @@ TEST(ProposalCheckTest, NoProposalBypassesAGuard) {
   }
 }
 
-TEST(ProposalCheckTest, ACommandOfThePreviousReleaseKeepsTheReleaseAndAnOlderOneIsRefused) {
-  const ClusterMap held = map_with(3, {.n = 3});
+TEST(ProposalCheckTest, ACommandOfThePreviousReleaseKeepsWhoChoseNAndAnOlderOneIsRefused) {
+  const ClusterMap held = map_with(3, {.n = 1});
   const ClusterMap meant = *with_weight(held, 2, 7);
   ClusterMap proposed = meant;
-  proposed.release = kOldestServedRelease;
+  proposed.placements[0].n_origin = NOrigin::unknown;
   EXPECT_EQ(vetted_proposal(held, proposed, kOldestServedRelease).value(), meant);
   for (const Capabilities bits : {0U, 30U, 126U, 1022U, 2046U})
     EXPECT_EQ(vetted_proposal(held, proposed, release_of(bits)).error().what,

@@ -56,6 +56,10 @@ class AcceptLossTest : public ::testing::Test, public AdminNetwork {
         consents_[member] = number_at(question.arguments.elements().at(0), {"life"});
         lacking_.erase(member);
         after_consent_(member);
+        if (member == loses_reply_) {
+          answers.emplace_back(fail(ErrorKind::unavailable, "no answer"));
+          continue;
+        }
       }
       answers.emplace_back(
           msg::Told{1, Answer::ok, "", question.verb == "status" ? status(member) : ring()});
@@ -88,7 +92,7 @@ class AcceptLossTest : public ::testing::Test, public AdminNetwork {
 
   Instant now_{};
   Epoch epoch_ = 4;
-  MemberNumber dead_ = 0;
+  MemberNumber dead_ = 0, loses_reply_ = 0;
   bool are_silent_ = false;
   std::set<MemberNumber> lacking_ = {1, 2};
   std::map<MemberNumber, uint64_t> lives_ = {{1, 11}, {2, 22}, {3, 33}}, consents_;
@@ -99,6 +103,11 @@ class AcceptLossTest : public ::testing::Test, public AdminNetwork {
 TEST_F(AcceptLossTest, OnlyTheReplicasThatWereShownGetTheConsent) {
   EXPECT_TRUE(accept(look()));
   EXPECT_EQ(consents_, (std::map<MemberNumber, uint64_t>{{1, 11}, {2, 22}}));
+}
+
+TEST_F(AcceptLossTest, ALostReplyMakesTheOutcomeUnknown) {
+  loses_reply_ = 1;
+  EXPECT_EQ(accept(look()).error().kind, ErrorKind::unknown);
 }
 
 TEST_F(AcceptLossTest, NothingIsAcceptedIfAnotherDiskWasLostDuringTheQuestion) {

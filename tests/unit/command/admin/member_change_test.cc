@@ -17,6 +17,11 @@ Result<ClusterMap> changed(const ClusterMap& map, const std::vector<std::string>
   return apply(change, map);
 }
 
+TEST(MemberChange, ALabelMustFitIntoTheSettingsFile) {
+  for (const char* label : {"rack=row 7", "dc=a,b", "host=h\"1"})
+    EXPECT_FALSE(changed(map_with_a_shared_host(), {"label", "3", label})) << label;
+}
+
 TEST(MemberChange, MembersOfOneHostGoToAnotherDataCentreTogether) {
   const ClusterMap map = map_with_a_shared_host();
   const auto alone = changed(map, {"label", "1", "dc=dc2"});

@@ -54,21 +54,21 @@ KnownLosses losses_after(const Mishaps& mishaps) {
 }
 
 TEST(KnownLosses, ADeadMemberAndALostDiskAreALostQuorum) {
-  EXPECT_TRUE(losses_after({.refilling = {2}}).empty());
-  EXPECT_TRUE(losses_after({.dead = {2, 3}}).empty());
+  EXPECT_TRUE(losses_after({.refilling = {2}}).partitions().empty());
+  EXPECT_TRUE(losses_after({.dead = {2, 3}}).partitions().empty());
   const KnownLosses losses = losses_after({.refilling = {2}, .dead = {3}});
   EXPECT_EQ(losses.quorum.size(), 1u);
   EXPECT_EQ(losses.holders, (std::set<MemberNumber>{1, 2}));
 }
 
 TEST(KnownLosses, ACopyIsLostUntilItTakesPartInRoundsAgain) {
-  EXPECT_TRUE(losses_after({.returning = {2}}).empty());
+  EXPECT_TRUE(losses_after({.returning = {2}}).partitions().empty());
   EXPECT_EQ(losses_after({.refilling = {3}, .returning = {2}}).quorum.size(), 1u);
 }
 
 TEST(KnownLosses, NoCopyIsWholeIfAllAreOutdatedOrDamaged) {
-  EXPECT_TRUE(losses_after({.refilling = {3}, .outdated = {3}, .damaged = {1}}).empty());
-  EXPECT_TRUE(losses_after({.refilling = {3}, .damaged = {1, 2}}).empty());
+  EXPECT_TRUE(losses_after({.refilling = {3}, .outdated = {3}, .damaged = {1}}).partitions().empty());
+  EXPECT_TRUE(losses_after({.refilling = {3}, .damaged = {1, 2}}).partitions().empty());
   EXPECT_EQ(losses_after({.refilling = {2, 3}, .outdated = {3}, .damaged = {1}}).all_copies.size(),
             1U);
 }
@@ -76,9 +76,9 @@ TEST(KnownLosses, NoCopyIsWholeIfAllAreOutdatedOrDamaged) {
 TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
   const auto moving = [](SlotStage stage) { return std::vector<Slot>{{1}, {2}, {3, 4, stage}}; };
   Mishaps mishaps{.slots = moving(SlotStage::write_both), .refilling = {2}, .dead = {3}};
-  EXPECT_FALSE(losses_after(mishaps).empty());
+  EXPECT_FALSE(losses_after(mishaps).partitions().empty());
   mishaps.slots = moving(SlotStage::read_new);
-  EXPECT_TRUE(losses_after(mishaps).empty());
+  EXPECT_TRUE(losses_after(mishaps).partitions().empty());
   mishaps.refilling.insert(4);
   EXPECT_EQ(losses_after(mishaps).holders, (std::set<MemberNumber>{1, 2, 4}));
 }
@@ -86,23 +86,23 @@ TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
 TEST(KnownLosses, TheMajorityOfOneDataCentreIsALocalQuorum) {
   const std::vector<Slot> slots = {{1}, {2}, {3}, {4}, {5}, {6}};
   EXPECT_FALSE(
-      losses_after({.slots = slots, .refilling = {2}, .dead = {1}, .is_local = true}).empty());
+      losses_after({.slots = slots, .refilling = {2}, .dead = {1}, .is_local = true}).partitions().empty());
   EXPECT_TRUE(
-      losses_after({.slots = slots, .refilling = {4}, .dead = {1}, .is_local = true}).empty());
+      losses_after({.slots = slots, .refilling = {4}, .dead = {1}, .is_local = true}).partitions().empty());
 }
 
 TEST(KnownLosses, ARaiseToAnOddNInventsNoLoss) {
   const std::vector<Slot> rising = {{1}, {2}, {1, 3, SlotStage::write_both}};
-  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).empty());
-  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).empty());
-  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {1, 2}}).empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).partitions().empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).partitions().empty());
+  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {1, 2}}).partitions().empty());
 }
 
 TEST(KnownLosses, ARaiseOfNHidesNoLoss) {
   const std::vector<Slot> rising = {{1}, {2}, {3}, {1, 4, SlotStage::write_both}};
-  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).empty());
-  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).empty());
-  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {2, 3}}).empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {1}}).partitions().empty());
+  EXPECT_TRUE(losses_after({.slots = rising, .refilling = {2}}).partitions().empty());
+  EXPECT_FALSE(losses_after({.slots = rising, .refilling = {2, 3}}).partitions().empty());
 }
 
 }  // namespace

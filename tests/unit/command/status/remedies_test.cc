@@ -12,10 +12,12 @@
 #include "libkv/command/admin/member_change.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/known_losses.h"
 #include "libkv/coordinator/keyspace_report.h"
 #include "libkv/ring/member_checks.h"
 #include "libkv/ring/ring_report.h"
 #include "libkv/ring/shortage.h"
+#include "libkv/ring/slot_members.h"
 #include "tests/unit/command/status/survey_sample.h"
 #include "tests/unit/ring/moving_maps.h"
 
@@ -33,6 +35,7 @@ struct Cluster {
   ClusterMap map;
   std::set<MemberNumber> lost = {}, full = {};
   MemberNumber next_number = 20;
+  uint64_t silent_seconds = 600;
 
   ClusterSurvey survey() const {
     Report members = Report::array(), keyspaces = Report::array();
@@ -40,13 +43,14 @@ struct Cluster {
       members.append(Report::object()
                          .set("member", member.number)
                          .set("liveness", lost.contains(member.number) ? "down" : "alive")
+                         .set("silent_seconds", lost.contains(member.number) ? silent_seconds : 0)
                          .set("dc", member.labels.dc)
                          .set("weight", member.weight)
                          .set("state", to_string(member.state))
                          .set("daemons", sample_daemons()));
     for (const Keyspace& keyspace : map.keyspaces) keyspaces.append(report_of(map, keyspace));
     Report view = Report::object().set("cluster", map.cluster.to_hex()).set("epoch", map.epoch);
-    view.set("capabilities", kOwnCapabilities);
+    view.set("capabilities", kOwnCapabilities).set("release", release_text(map.release));
     view.set("partitions", map.partitions()).set("voters", report_of_members(map.voters));
     view.set("members", std::move(members)).set("keyspaces", std::move(keyspaces));
     ClusterSurvey found{Report(view).set("placements", report_of_placements(map.placements)), {}};
@@ -68,18 +72,12 @@ struct Cluster {
 
   /// Takes a step as a kv-repair does. A full disk never finishes a fill.
   bool step() {
-    MoveWords words;
-    std::set<MemberNumber> ready;
-    for (const MemberInfo& member : map.members) {
-      if (lost.contains(member.number)) continue;
-      ready.insert(member.number);
-      MoveWord& word = words[member.number];
-      for (PartitionId id = 0; id < map.partitions() && full.contains(member.number); ++id)
-        word.filling.insert({map.placements[0].id, id});
-    }
+    MoveWords words = words_of_all(map, full);
+    for (const MemberNumber member : lost) words.erase(member);
+    const std::set<MemberNumber> ready(std::from_range, words | std::views::keys);
     std::optional<ClusterMap> next = turn_back_moves(map, ready).next;
     if (!next) next = take_steps(map, words).next;
-    if (!next) next = begin_moves(map, ready).next;
+    if (!next) next = begin_moves(map, ready, full).next;
     if (next) map = std::move(*next);
     return next.has_value();
   }
@@ -135,7 +133,7 @@ std::string alternative(const std::string& advice, const std::string& condition)
 void follow_advice(Cluster cluster, bool has_spare_hosts) {
   for (int commands = 0; commands < 10; ++commands) {
     const std::string advice = cluster.advice();
-    std::string command = alternative(advice, "it is lost");
+    std::string command = alternative(advice, "it is lost") + alternative(advice, "they are lost");
     if (advice.find("df -h") != std::string::npos) {
       command = alternative(advice, "no space can be freed");
       cluster.rest();
@@ -268,18 +266,60 @@ TEST(Remedies, DataIsNotSentToDisksThatCannotHoldIt) {
   EXPECT_EQ(remedy_for_full_disk(survey, 4), "kv-member add");
 }
 
-TEST(Remedies, OnlyFreeSpaceHelpsTheSuccessorOfADeadMember) {
-  Cluster cluster{.map = map_with(5, {.n = 3}), .lost = {5}, .full = {1}};
-  ASSERT_TRUE(cluster.run("kv-member dead 5"));
-  cluster.rest();
-  EXPECT_TRUE(cluster.advice().ends_with("\"A disk is full\" in troubleshooting.md"))
-      << cluster.advice();
+TEST(Remedies, TheSuccessorOfADeadMemberFillsItsDisk) {
+  Cluster cluster{.map = map_with(5, {.n = 3}), .lost = {5}};
+  ASSERT_TRUE(cluster.run("kv-member dead 5") && cluster.step());
+  cluster.full = {copies_begun(cluster.map).begin()->first};
+  follow_advice(cluster, true);
+}
+
+TEST(Remedies, DeathIsNotOfferedForAMemberThatMayBeRebooting) {
+  const Cluster cluster{.map = map_with(3, {.n = 3}), .lost = {3}, .silent_seconds = 10};
+  EXPECT_EQ(alternative(cluster.advice(), "it is lost"), recipe("A member is down"));
+}
+
+TEST(Remedies, TheClusterIsHealthyOnlyOnceADeadMembersReplicasAreRebuilt) {
+  Cluster cluster{.map = map_with(4, {.n = 3}), .lost = {4}};
+  ASSERT_TRUE(cluster.run("kv-member dead 4"));
+  do {
+    const bool lacks_replicas = std::ranges::any_of(cluster.map.placements[0].table, [](auto& row) {
+      return std::ranges::contains(row.slots, 4, reader_of);
+    });
+    EXPECT_EQ(std::ranges::contains(codes(findings(cluster.survey())), "replicas-missing"),
+              lacks_replicas);
+  } while (cluster.step());
+}
+
+TEST(Remedies, PlannedChangesLackNoReplica) {
+  for (const char* command : {"kv-member remove 4", "kv-keyspace alter default --n 4",
+                              "kv-keyspace alter default --n 2"}) {
+    Cluster cluster{map_with(4, {.n = 3})};
+    ASSERT_TRUE(cluster.run(command));
+    do {
+      EXPECT_TRUE(missing_replicas(cluster.survey()).empty()) << cluster.map.reason;
+    } while (cluster.step());
+  }
+}
+
+TEST(Remedies, AStoredNOfOneBesideMoreHostsIsRaisedOrConfirmed) {
+  Cluster stored{map_with(3, {.n = 1})};
+  EXPECT_EQ(stored.advice(), "");
+  stored.map.placements[0].n_origin = NOrigin::unknown;
+  const std::string advice = stored.advice();
+  EXPECT_TRUE(blockers(stored.survey()).empty());
+  for (const std::string& command :
+       {advice.substr(0, advice.find(',')), alternative(advice, "one replica is enough")}) {
+    Cluster cluster = stored;
+    ASSERT_TRUE(cluster.run(command)) << advice;
+    cluster.rest();
+    EXPECT_EQ(cluster.advice(), "");
+  }
 }
 
 TEST(Remedies, VotersAreStartedBeforeAMemberIsDeclaredDead) {
   ::setenv("KV_CLUSTER_DIR", "/tmp/throwaway", 1);
   EXPECT_EQ((Cluster{.map = map_with(3, {.n = 3}), .lost = {2, 3}}.advice()),
-            "kv-cluster start 2, or, if it is lost, kv-cluster start 3, or, if it is lost, recipe "
+            "kv-cluster start 2; kv-cluster start 3, or, if they are lost, recipe "
             "\"The voters have lost their majority\" in troubleshooting.md");
   ClusterSurvey survey = Cluster{.map = map_with(3, {.n = 3}), .lost = {2}}.survey();
   edit(survey.members[2].status, "gossip")->set("store_failed", true);

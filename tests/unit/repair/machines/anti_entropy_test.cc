@@ -8,6 +8,7 @@
 
 #include "libkv/protocol/first_map.h"
 #include "libkv/repair/machines/partition_exchange.h"
+#include "libkv/ring/map_change.h"
 #include "tests/unit/repair/machines/told_leaves.h"
 
 namespace kv {
@@ -63,6 +64,7 @@ class AntiEntropyWorld {
     if (in_another_placement) ++map.keyspaces.back().placement;
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
+  void set_map(std::shared_ptr<const ClusterMap> map) { view_.map = std::move(map); }
   void make_strict(uint8_t w) {
     ClusterMap map = *view_.map;
     map.keyspaces[0].strict = true;
@@ -221,6 +223,10 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
     if (how.strict_w > 0) world.make_strict(how.strict_w);
     if (how.third_is_dead) world.declare_dead(world.slot(2));
     if (how.n_rises) world.add_copy_at_fallback();
+    // A sloppy loss has its own test.
+    const ClusterMap& map = *world.view().map;
+    world.set_map(std::make_shared<const ClusterMap>(
+        with_losses(map, {world.partition()}, {map.keyspaces[0].id})));
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -262,6 +268,41 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
   EXPECT_TRUE(ends({.has_cp = true, .n_rises = true}));
   EXPECT_FALSE(
       ends({.others_refill = true, .one_is_whole = true, .has_cp = true, .n_rises = true}));
+}
+
+TEST(AntiEntropy, ARefillEndsOnlyWhenTheMapHasRecordedASloppyLoss) {
+  AntiEntropyWorld world;
+  AntiEntropy machine = world.machine(world.slot(0));
+  const Epoch lost_at = world.view().epoch();
+  RepairActions actions;
+  // The first two slots have lost their data. Returns true if the first one's refill has ended.
+  const auto refill = [&](Instant now) {
+    bool has_ended = false;
+    machine.on_view(world.view(), now, &actions);
+    while (!actions.sends.empty()) {
+      for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
+        has_ended |= std::holds_alternative<msg::OwedPaid>(send.message);
+        if (const auto* list = std::get_if<msg::OwedList>(&send.message)) {
+          msg::OwedTold told;
+          told.id = list->id;
+          told.epoch = lost_at;
+          told.refilling = told.incomplete = {world.partition()};
+          machine.on_owed(told, now, &actions);
+        } else if (const auto* ask = std::get_if<msg::TreeLeaves>(&send.message)) {
+          msg::TreeLeavesTold leaves;
+          leaves.id = ask->id;
+          leaves.refilling = send.to != world.slot(2);
+          machine.on_leaves(leaves, now, &actions);
+        }
+      }
+    }
+    return has_ended;
+  };
+  EXPECT_FALSE(refill(kNow) || refill(kNow + 1s));
+  ASSERT_EQ(actions.proposals.size(), 1U);
+  world.set_map(actions.proposals[0].map);
+  EXPECT_TRUE(world.view().map->keyspaces[0].has_loss);
+  EXPECT_TRUE(refill(kNow + 2s) || refill(kNow + 3s));
 }
 
 /// The first slot's loss is accepted, and both others refill, too.

@@ -35,7 +35,8 @@ Record record_of(MemberNumber member, uint64_t counter) {
 /// third slot's copy is only asked about linearizable keys.
 class TwoCopies {
  public:
-  explicit TwoCopies(PartitionExchange::Slots slots = {{1, 2, 3}, 3}) : slots_(std::move(slots)) {
+  explicit TwoCopies(PartitionExchange::Slots slots = {{{1}, {2}, {3}}})
+      : slots_(std::move(slots)) {
     exchange_.start(&actions_);
   }
   Copy& copy(MemberNumber member) { return copies_[member - 1u]; }
@@ -404,14 +405,14 @@ TEST(PartitionExchange, OfLinearizableKeysOnlyWhatAMajorityHoldsIsCopied) {
 
 // Otherwise the refill would wait for a round, and the round for the refill.
 TEST(PartitionExchange, WhereNoRoundIsPossibleTheNewestLinearizableRecordIsCopied) {
-  TwoCopies two({{1, 2}, 2});
+  TwoCopies two({.slots = {{1}, {2}}});
   two.silent = 1;
   two.copy(1)["a"] = linearizable(5);
   two.copy(2)["a"] = linearizable(4);
   EXPECT_EQ(two.run(), PartitionExchange::State::equal);
   EXPECT_EQ(two.copy(2)["a"], linearizable(5));
 
-  TwoCopies moving({.owners = {2, 3}, .slots = 2, .moving = {{3, 1, SlotStage::write_both}}});
+  TwoCopies moving({.slots = {{2}, {3, 1, SlotStage::write_both}}});
   moving.silent = 1;
   moving.copy(2)["a"] = linearizable(4);
   moving.copy(3)["a"] = linearizable(5);
@@ -433,9 +434,28 @@ TEST(PartitionExchange, ARefillNeedsNoRoundThatAFullDiskWouldRefuse) {
   }
 }
 
+TEST(PartitionExchange, ASuccessorBesideAFullDiskCopiesOnlyWhatBreaksNoPromise) {
+  // Returns the successor's record, and the number of rounds that are asked for.
+  const auto fill = [](std::vector<Slot> slots) {
+    TwoCopies world({.slots = std::move(slots), .dead = {4}, .down = {5}, .full = {2}});
+    world.full = 2;
+    world.copy(2)["a"] = linearizable(4);
+    world.copy(3)["a"] = linearizable(5);
+    world.exchange().refill_without_rounds();
+    world.run();
+    return std::pair(world.copy(1)["a"], world.to_agree());
+  };
+  const auto from = [](MemberNumber owner) { return Slot{owner, 1, SlotStage::write_both}; };
+  EXPECT_EQ(fill({{2}, {3}, from(4)}), std::pair(linearizable(5), 0UZ));
+  EXPECT_EQ(fill({from(2), {3}, {4}}), std::pair(linearizable(4), 0UZ));
+  EXPECT_EQ(fill({{2}, {3}, from(2)}), std::pair(linearizable(5), 0UZ));
+  EXPECT_EQ(fill({{2}, {3}, {4}, from(2)}), std::pair(Record(), 1UZ));
+  EXPECT_EQ(fill({{2}, {3}, {5}, from(4)}), std::pair(Record(), 1UZ));
+}
+
 TEST(PartitionExchange, AsksForNoRoundThatAFullDiskWouldRefuse) {
   const auto rounds = [](std::vector<MemberNumber> full, MemberNumber silent, bool is_tombstone) {
-    TwoCopies world({.owners = {1, 2, 3}, .slots = 3, .full = std::move(full)});
+    TwoCopies world({.slots = {{1}, {2}, {3}}, .full = std::move(full)});
     world.silent = silent;
     world.copy(1)["a"] = linearizable(5);
     world.copy(2)["a"] = linearizable(4);
@@ -455,12 +475,21 @@ TEST(PartitionExchange, AsksForNoRoundThatAFullDiskWouldRefuse) {
 
 TEST(PartitionExchange, TheSuccessorOfADeadOwnerDoesNotHelpARound) {
   for (const SlotStage stage : {SlotStage::write_both, SlotStage::read_new}) {
-    TwoCopies world(
-        {.owners = {1, 2}, .slots = 3, .lost = 1, .moving = {{3, 4, stage}}, .full = {2}});
+    TwoCopies world({.slots = {{1}, {2}, {3, 4, stage}}, .dead = {3}, .full = {2}});
     world.copy(1)["a"] = linearizable(5);
     world.copy(1)["a"].siblings.at(0).value = SharedBytes("new");
     EXPECT_EQ(world.run(), PartitionExchange::State::failed);
     EXPECT_EQ(world.to_agree(), 0U);
+  }
+}
+
+// No round can run, because a moving slot needs its owner. The move waits for this refill.
+TEST(PartitionExchange, TheFilledSuccessorOfADeadOwnerIsASourceOfARefill) {
+  for (const SlotStage stage : {SlotStage::write_both, SlotStage::read_new}) {
+    TwoCopies world({.slots = {{1}, {2}, {4, 3, stage}}, .dead = {4}});
+    world.silent = 1;
+    world.copy(2)["a"] = world.copy(3)["a"] = linearizable(4);
+    EXPECT_EQ(world.run() == PartitionExchange::State::equal, stage == SlotStage::read_new);
   }
 }
 
@@ -493,7 +522,7 @@ TEST(PartitionExchange, RecordsThatDoNotFitIntoAnAnswerAreFetchedAgain) {
 
 TEST(PartitionExchange, GoesOnWithoutAThirdSlotThatDoesNotAnswer) {
   for (const bool is_accepted : {false, true}) {
-    TwoCopies world({.owners = {1, 2, 3}, .slots = 3, .loss_is_accepted = is_accepted});
+    TwoCopies world({.slots = {{1}, {2}, {3}}, .loss_is_accepted = is_accepted});
     world.unreachable = 3;
     world.silent = 1;
     world.copy(2)["a"] = linearizable(4);
@@ -518,7 +547,7 @@ TEST(PartitionExchange, FailsIfARecordIsRefusedEvenAlone) {
 
 TEST(PartitionExchange, ADeadMemberIsNoConsentToTheLossOfAnotherCopy) {
   for (const bool is_accepted : {false, true}) {
-    TwoCopies world({.owners = {1, 2}, .slots = 3, .lost = 1, .loss_is_accepted = is_accepted});
+    TwoCopies world({.slots = {{1}, {2}, {3}}, .dead = {3}, .loss_is_accepted = is_accepted});
     world.silent = 1;
     world.copy(2)["a"] = linearizable(4);
     EXPECT_EQ(world.run() == PartitionExchange::State::equal, is_accepted);
