@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
+#include <ranges>
 #include <utility>
 
-#include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/settled.h"
+#include "libkv/ring/slot_members.h"
 #include "tests/sim/mistakes.h"
 #include "tests/sim/recovery_trials.h"
 
@@ -33,6 +35,13 @@ std::string joined(const std::vector<std::string>& texts) {
   return all;
 }
 
+std::vector<std::string> commands_in(const std::string& step) {
+  auto commands = step | std::views::split(std::string_view("; ")) |
+                  std::ranges::to<std::vector<std::string>>();
+  std::erase_if(commands, [](const std::string& each) { return !each.starts_with("systemctl "); });
+  return commands;
+}
+
 std::vector<std::string> troubles_in(const Report& status) {
   std::vector<std::string> texts;
   for (const Report& text : elements_at(status, {"troubles"}))
@@ -48,7 +57,12 @@ bool AdviceFollower::follow_until_settled() {
   unsigned refusals = 0;
   while (cluster_.scheduler().now() < begin + kAdviceLimit) {
     const std::string before = std::exchange(advice, read_advice());
-    if (advice.empty() && missing_for_settling().empty()) return true;
+    if (advice.empty() && missing_for_settling().empty()) {
+      if (!read_advice().empty()) continue;
+      const Health health = health_of(status_);
+      if (health.code != ExitCode::done) cluster_.history().violation("unhealthy: " + health.line);
+      return health.code == ExitCode::done;
+    }
     const Refusal refusal = follow(advice);
     refusals = refusal.empty() ? 0 : advice == before ? refusals + 1 : 1;
     if (refusals == kRefusalsMax) {
@@ -59,9 +73,23 @@ bool AdviceFollower::follow_until_settled() {
     const Duration pause = 500ms + (cluster_.scheduler().now() - begin) / 20;
     cluster_.run_for(refusal.empty() ? pause : kPauseAfterRefusal);
   }
+  trace_rows();
   cluster_.history().violation("unsettled: the advice is still `" + advice +
                                "`: " + joined(missing_for_settling()));
   return false;
+}
+
+/// Traces each slot as its owner, and for one that changes also its successor and its stage.
+void AdviceFollower::trace_rows() {
+  for (const Placement& placement : cluster_.newest_map_sent()->placements)
+    for (const auto& [partition, row] : std::views::enumerate(placement.table)) {
+      std::string text = std::format("{}/{}:", placement.id, partition);
+      for (const Slot& slot : row.slots)
+        text += slot.is_stable() ? std::format(" {}", slot.owner)
+                                 : std::format(" {}>{}/{}", slot.owner, slot.successor,
+                                               std::to_underlying(slot.stage));
+      cluster_.trace().info("row", {{"slots", text}});
+    }
 }
 
 /// Returns what `kv-wait --settled` would wait for.
@@ -72,11 +100,52 @@ std::vector<std::string> AdviceFollower::missing_for_settling() {
   return found ? missing_for_settled(*found) : std::vector{found.error().what};
 }
 
+/// Returns the partitions with too few replicas that run and know of no fault. This counts by
+/// itself, and shares no code with kv-status.
+std::set<PartitionKey> AdviceFollower::short_partitions() const {
+  const ClusterMap& map = *cluster_.newest_map_sent();
+  std::map<PartitionKey, std::set<MemberNumber>> faulty;
+  std::set<MemberNumber> running;
+  for (const auto& member : cluster_.members()) {
+    const Replica* replica = member->replica();
+    if (replica == nullptr || map.is_dead(member->number())) continue;
+    running.insert(member->number());
+    for (const auto& [key, is_silent] : replica->lacking()) faulty[key].insert(member->number());
+    for (const PartitionKey& key : replica->damaged()) faulty[key].insert(member->number());
+  }
+  std::set<PartitionKey> partitions;
+  for (const Keyspace& keyspace : map.keyspaces) {
+    const Placement& placement = *map.placement(keyspace.placement);
+    for (PartitionId id = 0; id < placement.table.size(); ++id) {
+      const PartitionKey key{placement.id, id};
+      const auto is_good = [&](MemberNumber member) {
+        return running.contains(member) && !faulty[key].contains(member);
+      };
+      std::set<MemberNumber> owners, good;
+      for (const Slot& slot : placement.table[id].slots) {
+        owners.insert(slot.owner);
+        if (is_good(slot.owner) || is_good(reader_of(slot))) good.insert(slot.owner);
+      }
+      if (good.size() < std::min<size_t>(owners.size(), placement.final_n()) && !placement.grows)
+        partitions.insert(key);
+    }
+  }
+  return partitions;
+}
+
 std::string AdviceFollower::read_advice() {
   Session session = admin_.session();
+  const Epoch epoch = cluster_.newest_map_sent()->epoch;
+  const std::set<PartitionKey> were_short = short_partitions();
   const auto found = survey_once_noticed(session.client(), session.clock(),
                                          {.timeout = session.settings().timeout});
   status_ = found ? status_of(*found) : Report();
+  if (found && number_at(status_, {"epoch"}) >= epoch && health_of(status_).code == ExitCode::done)
+    for (const PartitionKey& key : short_partitions())
+      if (were_short.contains(key))
+        cluster_.history().violation(
+            "too few: kv-status calls the cluster healthy beside partition " +
+            std::to_string(key.placement) + "/" + std::to_string(key.partition));
   std::string advice = found ? text_at(status_, {"verdict", "next"}) : kNobodyAnswers;
   cluster_.trace().info("advice", {{"next", advice}, {"troubles", joined(troubles_in(status_))}});
   return advice;
@@ -95,10 +164,19 @@ AdviceFollower::Refusal AdviceFollower::follow(const std::string& advice) {
 /// does.
 std::string AdviceFollower::condition_against(const std::string& step) {
   if (step.starts_with("df -h") && !can_free_space_) return "no space can be freed";
-  if (step.starts_with("kv-member add") && !has_spare_hosts_) return "there is no spare host";
-  const SimMember* member = step.starts_with("systemctl start") ? member_after(step, "@") : nullptr;
-  if (member == nullptr) return "";
-  return member->is_lost() ? "it is lost" : member->runs_all() ? "it runs" : "";
+  if ((step.starts_with("kv-member add") || mentions(step, "A data centre is lost")) &&
+      !has_spare_hosts_)
+    return "there is no spare host";
+  if (!step.starts_with("systemctl start")) return "";
+  const std::vector<std::string> commands = commands_in(step);
+  bool runs = false;
+  for (const std::string& command : commands) {
+    const SimMember* member = member_after(command, "@");
+    if (member == nullptr || (!member->is_lost() && !member->runs_all())) return "";
+    runs |= !member->is_lost();
+  }
+  if (commands.size() > 1) return runs ? "they run" : "they are lost";
+  return runs ? "it runs" : "it is lost";
 }
 
 AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
@@ -107,9 +185,14 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
     if (start_all_machines() == 0) cluster_.network().mend_links();
     return {};
   }
-  if (step.starts_with("systemctl ")) return control_daemons(step);
+  if (step.starts_with("systemctl ")) {
+    for (const std::string& command : commands_in(step))
+      if (Refusal refusal = control_daemons(command); !refusal.empty()) return refusal;
+    return {};
+  }
   if (step.starts_with("recipe ")) return follow_recipe(step);
-  if (step.starts_with("kv-keyspace alter ")) return lower_copies(words_of(step));
+  if (step.starts_with("kv-keyspace alter "))
+    return alter(step.substr(sizeof("kv-keyspace alter")));
   if (step.starts_with("kv-member add")) return add_member();
   // That is for voters that are lost, and the operator gives those up when told to start them.
   if (step.starts_with("kv-member vouch")) return {};
@@ -118,7 +201,9 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
   SimMember* member = member_after(step, "member ");
   if (member == nullptr) return kNotUnderstood;
   if (step.starts_with("df -h")) {
-    member->disk().set_capacity(std::nullopt);
+    if (!disks_stay_full_) member->disk().set_capacity(std::nullopt);
+  } else if (step.starts_with("stop member")) {
+    member->lose_for_good();
   } else if (step.starts_with("timedatectl")) {
     set_clocks(*member);
   } else if (step.starts_with("set the cluster map's values")) {
@@ -133,6 +218,8 @@ AdviceFollower::Refusal AdviceFollower::take(const std::string& step) {
 
 AdviceFollower::Refusal AdviceFollower::follow_recipe(const std::string& advice) {
   if (mentions(advice, "The voters have lost their majority")) return recover();
+  if (mentions(advice, "A member is down")) return give_up_lost_member();
+  if (mentions(advice, "A data centre is lost")) return add_member();
   if (mentions(advice, "The network is split") || mentions(advice, "A link loses packets") ||
       mentions(advice, "A member has too many connections") ||
       mentions(advice, "Members cannot reach each other")) {
@@ -214,16 +301,21 @@ size_t AdviceFollower::start_all_machines() {
   return started;
 }
 
-/// `kv-keyspace alter NAME --n N`
-AdviceFollower::Refusal AdviceFollower::lower_copies(const std::vector<std::string>& words) {
-  if (words.size() != 5 || words[3] != "--n") return kNotUnderstood;
+AdviceFollower::Refusal AdviceFollower::alter(const std::string& arguments) {
   cluster_.let_copies_change();
-  Session session = admin_.session();
-  std::string text;
-  const auto changed = change_keyspace(session, words[2], {.n = std::stoul(words[4])},
-                                       Messages("kv-keyspace", &text));
-  cluster_.trace().info("lowered", {{"how", changed ? "done" : changed.error().what}});
-  return changed || changed.error().kind != ErrorKind::invalid ? Refusal() : changed.error().what;
+  const CommandResult result = admin_.run_alter(arguments);
+  return result.code == ExitCode::usage ? result.text : Refusal();
+}
+
+/// The recipe says to use --last-copies only if the command asks for it.
+AdviceFollower::Refusal AdviceFollower::give_up_lost_member() {
+  for (const auto& member : cluster_.members()) {
+    if (!member->is_lost() || !belongs(*member)) continue;
+    const std::string command = "dead " + std::to_string(member->number());
+    const Refusal refusal = run_member(command);
+    return mentions(refusal, "--last-copies") ? run_member(command + " --last-copies") : refusal;
+  }
+  return {};
 }
 
 AdviceFollower::Refusal AdviceFollower::add_member() {

@@ -5,10 +5,13 @@
 //
 //   misadvised  the advice is not understood, or kv keeps refusing the command that it advises
 //   unsettled   the advice does not lead to a settled cluster
+//   unhealthy   kv-status has no advice, and yet does not call the cluster healthy
+//   too few     kv-status calls the cluster healthy, although a partition lacks intact replicas
 //
 // Single-threaded. The admin and the cluster must outlive it.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,15 +21,19 @@ namespace kv {
 
 class AdviceFollower {
  public:
-  AdviceFollower(SimAdmin& admin, SimCluster& cluster, uint64_t seed)
+  /// If `disks_stay_full`, the operator never frees space, even if kv-status has no other advice.
+  AdviceFollower(SimAdmin& admin, SimCluster& cluster, uint64_t seed, bool disks_stay_full = false)
       : admin_(admin),
         cluster_(cluster),
         random_(seed),
-        can_free_space_(random_.chance(0.6)),
+        disks_stay_full_(disks_stay_full),
+        can_free_space_(random_.chance(0.6) && !disks_stay_full),
         has_spare_hosts_(random_.chance(0.7)) {}
 
   /// Returns false after a violation. REQUIRES: no task of the scheduler calls it.
   bool follow_until_settled();
+  /// Runs kv-status once, and checks its verdict. REQUIRES: as above.
+  void check_health() { read_advice(); }
 
  private:
   /// These return why the advice could not be followed, or nothing.
@@ -36,12 +43,15 @@ class AdviceFollower {
   Refusal follow_recipe(const std::string& advice);
   Refusal control_daemons(const std::string& advice);
   Refusal start(SimMember& member, std::vector<DaemonKind> daemons);
-  Refusal lower_copies(const std::vector<std::string>& words);
+  Refusal alter(const std::string& arguments);
+  Refusal give_up_lost_member();
   Refusal add_member();
   Refusal recover();
   Refusal run_member(const std::string& arguments);
 
   std::string read_advice();
+  std::set<PartitionKey> short_partitions() const;
+  void trace_rows();
   std::vector<std::string> missing_for_settling();
   std::string condition_against(const std::string& step);
   size_t start_all_machines();
@@ -53,6 +63,7 @@ class AdviceFollower {
   SimAdmin& admin_;
   SimCluster& cluster_;
   Random random_;
+  const bool disks_stay_full_;
   /// If false, the operator takes an alternative where kv-status offers one.
   const bool can_free_space_, has_spare_hosts_;
   Report status_;               ///< The last report of kv-status.

@@ -46,7 +46,8 @@ void History::excuse(const std::string& prefix, size_t since) {
 
 /// Returns how many of the put's copies may be lost without a report.
 unsigned History::copies_lost_of(const Put& put) const {
-  if (put.terms.reported_loss == 0) return copies_lost_;
+  // The loss of hints goes unreported.
+  if (put.terms.reported_loss == 0 || put.copies > put.slots) return copies_lost_;
   return std::min(copies_lost_, std::max(1u, put.terms.reported_loss - 1));
 }
 
@@ -472,7 +473,7 @@ void History::end_get(const std::string& key, const msg::GetDone& done, const Re
   KeyHistory& history = keys_[key];
   check_fresh(key, done.record, get, "get");
   check_deleted(key, done.record, get);
-  if (!get.strict) return;
+  if (!get.strict || !get.is_monotonic) return;
   // Nobody need know a record that was purged, and not all slots drop it at the same moment.
   static constexpr Duration kPurgeTime = 20s;
   const auto is_before_purge = [&history](const Read& earlier) {

@@ -102,7 +102,7 @@ class History {
     unsigned w = 0, n = 0;
     bool strict = false;  ///< Hints do not count.
     bool grows = false;   ///< Until it has, members have several slots.
-    /// kv reports the loss of so many copies, which is a strict keyspace's W. 0: it does not.
+    /// kv reports the loss of so many replicas, which is the keyspace's W. 0: it does not.
     unsigned reported_loss = 0;
     bool last_write_wins = false;
   };
@@ -117,6 +117,7 @@ class History {
     Instant began, ended;
     unsigned r = 0, n = 0;
     bool strict = false;
+    bool is_monotonic = true;  ///< As in SimKeyspace.
   };
   void end_get(const std::string& key, const msg::GetDone& done, const Read& get);
   void saw_row(const std::string& key, const Record& visible, const Read& scan);

@@ -35,6 +35,7 @@ kv_sim = executable('kv_sim', files(
     'clock_judge.cc',
     'cost_judge.cc',
     'impairment_trial.cc',
+    'interrupted_change.cc',
     'verdict_trial.cc',
     'kv_sim.cc',
     'merge_judge.cc',
@@ -99,7 +100,8 @@ foreach row : [
     ['failed_copies', 1, 2, 40, 10], ['no_deadlines', 1, 1, 30, 10], ['late_puts', 1, 2, 60, 10],
     ['impairments', 1, 4, 32, 1], ['restarts', 1, 4, 40, 30], ['full_disks', 1, 6, 200, 15],
     ['hinted_dumps', 1, 6, 200, 15], ['outages', 1, 3, 120, 1], ['slow_members', 1, 2, 30, 1], ['slow_lww', 1, 2, 30, 1],
-    ['relocations', 1, 4, 60, 40], ['lossy_relocations', 1, 3, 60, 40], ['relocated_backups', 1, 2, 30, 30]]
+    ['relocations', 1, 4, 60, 40], ['lossy_relocations', 1, 3, 60, 40], ['relocated_backups', 1, 2, 30, 30],
+    ['interruptions', 1, 22, 330, 1]]
   runs += [row + [['--world', row[0]]]]
 endforeach
 # The other worlds move partitions by themselves.

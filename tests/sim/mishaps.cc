@@ -75,7 +75,7 @@ void Mishaps::run(Duration time) {
   std::ranges::sort(plan);
   for (const auto& [at, fault] : plan) {
     cluster_.scheduler().run_until(at);
-    strike(fault);
+    if (SimMember* member = pick_member()) strike(fault, *member);
   }
   cluster_.scheduler().run_until(std::max(begin + time, cluster_.scheduler().now() + 1s));
 }
@@ -98,41 +98,41 @@ bool Mishaps::leaves_a_disk(FaultClass fault) const {
   constexpr std::array kLosing = {FaultClass::wipe, FaultClass::machine_loss, FaultClass::death,
                                   FaultClass::dead_returns};
   const size_t more = fault == FaultClass::admin_race ? 2 : contains(kLosing, fault) ? 1 : 0;
-  return more == 0 || lost_disks_.size() + more < cluster_.map().members.size();
+  return more == 0 ||
+         lost_disks_.size() + more < std::max(cluster_.map().members.size(), size_t{2});
 }
 
-void Mishaps::strike(FaultClass fault) {
-  SimMember* member = pick_member();
-  if (member == nullptr || !leaves_a_disk(fault)) return;
+void Mishaps::strike(FaultClass fault, SimMember& member) {
+  if (!leaves_a_disk(fault)) return;
   nemesis_.count(fault);
-  cluster_.trace().info("mishap", {{"class", to_string(fault)}, {"member", member->number()}});
+  cluster_.trace().info("mishap", {{"class", to_string(fault)}, {"member", member.number()}});
   switch (fault) {
     case FaultClass::wipe:
-      return wipe(*member);
+      return wipe(member);
     case FaultClass::roll_back:
     case FaultClass::old_directory:
-      return set_back(*member, fault);
+      return set_back(member, fault);
     case FaultClass::rot:
-      return rot(*member);
+      return rot(member);
     case FaultClass::machine_loss:
-      return lose(*member);
+      return lose(member);
     case FaultClass::death:
     case FaultClass::dead_returns:
-      return declare_dead(*member, fault == FaultClass::dead_returns);
+      return declare_dead(member, fault == FaultClass::dead_returns);
     case FaultClass::admin_race:
-      return race_two_admins(*member);
+      return race_two_admins(member);
     case FaultClass::blackout:
       return black_out();
     case FaultClass::daemon_failure:
-      return member->kill(nemesis_.any_daemon());
+      return member.kill(nemesis_.any_daemon());
     case FaultClass::disk_stays_full:
-      return fill_disk(*member);
+      return fill_disk(member);
     case FaultClass::broken_link:
-      return break_links(*member);
+      return break_links(member);
     case FaultClass::wrong_clock:
-      return set_clock_wrong(*member);
+      return set_clock_wrong(member);
     case FaultClass::member_change:
-      return change_members(*member);
+      return change_members(member);
     case FaultClass::raise_copies:
       return raise_copies();
     case FaultClass::keyspace_drop:

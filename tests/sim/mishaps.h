@@ -45,9 +45,10 @@ class Mishaps {
   /// Brings about the nemesis' lasting classes within about this time.
   /// REQUIRES: no task of the scheduler calls it.
   void run(Duration time);
+  /// Brings about one lasting fault at this member. REQUIRES: as above.
+  void strike(FaultClass fault, SimMember& member);
 
  private:
-  void strike(FaultClass fault);
   bool leaves_a_disk(FaultClass fault) const;
   SimMember* pick_member();
   void note_lost_disk(const SimMember& member);

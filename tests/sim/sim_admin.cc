@@ -4,7 +4,10 @@
 #include <sstream>
 #include <utility>
 
+#include "libkv/command/admin/alter_command.h"
+#include "libkv/command/admin/keyspaces.h"
 #include "libkv/command/admin/member_command.h"
+#include "libkv/command/outcome.h"
 
 namespace kv {
 
@@ -113,6 +116,32 @@ CommandResult SimAdmin::run_member(const std::string& arguments) {
   cluster_.trace().info("command_ended", {{"exit", to_int(result.code)}, {"text", result.text}});
   const bool may_lose = options.words[0] == "dead" || options.words[0] == "accept-loss";
   if (may_lose && result.code != ExitCode::usage) excuse_announced(result.text, before);
+  return result;
+}
+
+CommandResult SimAdmin::run_alter(const std::string& arguments) {
+  const std::vector<std::string> words = words_of(arguments);
+  AlterOptions options{.name = words.at(0), .change = {}, .yes = true};
+  KeyspaceChange& change = options.change;
+  for (size_t i = 1; i < words.size(); ++i) {
+    const std::string& option = words[i];
+    if (option == "--strict") {
+      change.strict = true;
+    } else if (option == "--placement") {
+      change.counts = parse_copies_by_dc(words.at(++i)).value();
+    } else {
+      (option == "--n"   ? change.n
+       : option == "--r" ? change.r
+                         : change.w) = std::stoul(words.at(++i));
+    }
+  }
+  cluster_.trace().info("command", {{"kv-keyspace", "alter " + arguments}});
+  CommandResult result;
+  const Messages messages("kv-keyspace", &result.text);
+  Session own = session();
+  const Result<ExitCode> code = alter_keyspace(own, options, messages);
+  result.code = code ? *code : tell_failure(messages, code.error());
+  cluster_.trace().info("command_ended", {{"exit", to_int(result.code)}, {"text", result.text}});
   return result;
 }
 

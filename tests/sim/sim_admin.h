@@ -32,6 +32,8 @@ class SimAdmin final : public AdminNetwork {
   Session session();
   /// Runs `kv-member ARGUMENTS --yes`.
   CommandResult run_member(const std::string& arguments);
+  /// Runs `kv-keyspace alter ARGUMENTS --yes`, with --n, --placement, --r, --w and --strict.
+  CommandResult run_alter(const std::string& arguments);
   /// Starts a machine that has never been a member. Returns null if none is left.
   SimMember* start_spare();
   /// Excuses the keyspaces that `text` names as harmed, from `since` on.

@@ -158,10 +158,11 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
     put.ttl = random_.chance(0.5) ? 2s : options_.ttl_max;
   put.strict = random_.chance(0.1);
   const unsigned w = quorum(keyspace.w, keyspace, &put.w);
-  cluster_.history().begin_put(key_, put,
-                               {w, keyspace.n, keyspace.strict || put.strict, keyspace.grows,
-                                keyspace.strict ? keyspace.w : 0, keyspace.last_write_wins},
-                               now);
+  cluster_.history().begin_put(
+      key_, put,
+      {w, keyspace.n, keyspace.strict || put.strict, keyspace.grows,
+       keyspace.strict || 2 * keyspace.w > keyspace.n ? keyspace.w : 0, keyspace.last_write_wins},
+      now);
   begin(std::move(put), now);
 }
 
@@ -172,7 +173,7 @@ void SimClient::begin_get(const SimKeyspace& keyspace, unsigned number, Instant 
   get.key = SharedBytes::copy_of(key_);
   get.strict = random_.chance(0.1);
   const unsigned r = quorum(keyspace.r, keyspace, &get.r);
-  get_terms_ = {now, now, r, keyspace.n, keyspace.strict || get.strict};
+  get_terms_ = {now, now, r, keyspace.n, keyspace.strict || get.strict, keyspace.is_monotonic};
   begin(std::move(get), now);
 }
 

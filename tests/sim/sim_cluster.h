@@ -66,7 +66,8 @@ struct SimKeyspace {
   bool grows = false;  ///< `n` is what it grows to. Requests leave the quorums to it.
   bool grouped = false;
   bool last_write_wins = false;
-  unsigned generation = 1;  ///< The first digit of its keys' numbers.
+  unsigned generation = 1;   ///< The first digit of its keys' numbers.
+  bool is_monotonic = true;  ///< If it is false, R may be lower than `r` says, and W higher.
 };
 
 /// True if the map's moves can end without further members.
@@ -158,6 +159,13 @@ class SimCluster {
   void let_copies_change() {
     for (SimKeyspace& keyspace : keyspaces_) keyspace.grows = true;
     history_.let_copies_change();
+  }
+
+  /// From now on, R and W may change, as long as they overlap. Gets need not be monotonic.
+  void let_quorums_change() {
+    let_copies_change();
+    for (SimKeyspace& keyspace : keyspaces_)
+      if (keyspace.r + keyspace.w > keyspace.n) keyspace.is_monotonic = false;
   }
 
   SimScheduler& scheduler() { return scheduler_; }

@@ -12,6 +12,7 @@
 #include "tests/sim/advice_follower.h"
 #include "tests/sim/centre_scenario.h"
 #include "tests/sim/impairment_trial.h"
+#include "tests/sim/interrupted_change.h"
 #include "tests/sim/mishaps.h"
 #include "tests/sim/operator_chores.h"
 #include "tests/sim/overload_trial.h"
@@ -161,6 +162,7 @@ SimClusterOptions SimRun::cluster_options() {
     if (faults_.find(to_string(FaultClass::rot)) != std::string::npos)
       options.memory_engine = false;
   }
+  if (world_.interrupts_changes) prepare_cluster_for(change_of_seed(options_.seed), &options);
   options.trace = options_.trace;
   options.watched = options_.watched;
   shape_ = std::string(world_.name) + ": " + std::to_string(options.members) + " members, " +
@@ -341,15 +343,24 @@ void SimRun::run_darkness() {
 bool SimRun::run_mishaps() {
   SimAdmin admin(cluster_, random_.next());
   Mishaps mishaps(*nemesis_, admin, cluster_);
-  nemesis_->start();
-  mishaps.run(options_.time);
-  nemesis_->stop();
+  std::optional<AdviceFollower> advised;
+  if (world_.interrupts_changes) {
+    advised.emplace(admin, cluster_, random_.next(), true);
+    shape_ += "; " + InterruptedChange(mishaps, *advised, admin, cluster_, random_.next())
+                         .run(change_of_seed(options_.seed));
+  } else {
+    nemesis_->start();
+    mishaps.run(options_.time);
+    nemesis_->stop();
+    advised.emplace(admin, cluster_, random_.next());
+  }
+  AdviceFollower& follower = *advised;
   // The clients go on while the operator takes the first steps.
   cluster_.scheduler().after(8s, [this] {
     for (auto& client : clients_) client->finish();
   });
-  const Instant calm = cluster_.scheduler().now() + kPassingFaultMax;
-  AdviceFollower follower(admin, cluster_, random_.next());
+  const Instant calm =
+      cluster_.scheduler().now() + (world_.interrupts_changes ? 0s : kPassingFaultMax);
   if (!follower.follow_until_settled()) return false;
   if (cluster_.scheduler().now() < calm) {
     cluster_.scheduler().run_until(calm);

@@ -545,6 +545,19 @@ SimWorld mishaps() {
   return world;
 }
 
+/// Two mishaps meet a change of replicas, and dead members and full disks stay as they are.
+SimWorld interruptions() {
+  SimWorld world = mishaps();
+  world.name = "interruptions";
+  world.faults = "wipe,rot,death,disk_stays_full";
+  world.interrupts_changes = true;
+  world.members_min = 4;
+  world.outsiders = 9;
+  world.keyspace = "cp";
+  world.clients_max = 3;
+  return world;
+}
+
 /// Any processes pause, often and briefly. No request may fail, or count a fallback.
 SimWorld pauses() {
   SimWorld world{.name = "pauses"};
@@ -1077,7 +1090,8 @@ const std::vector<SimWorld>& worlds() {
                                             lossy_relocations(),
                                             relocated_backups(),
                                             slow_members("slow_members", false),
-                                            slow_members("slow_lww", true)};
+                                            slow_members("slow_lww", true),
+                                            interruptions()};
   return all;
 }
 
