@@ -79,15 +79,32 @@ recover_members() {
   eval "$(kv-cluster env)"
 }
 
-# replace_lost_machine ADVICE: the operator knows that a machine is lost, and takes the alternative.
-replace_lost_machine() {
-  local alternative=${1#*, or, if it is lost, }
-  case $alternative in
-    "$1") ;; # The others have not noticed the loss yet.
-    'recipe "The voters have lost their majority"'*)
-      recover_members --lost "$(find . -maxdepth 1 -name 'lost-*' | cut -d - -f 2 | paste -sd ,)"
-      ;;
-    *) follow "$alternative" ;;
+lost_members() {
+  find . -maxdepth 1 -name 'lost-*' | cut -d - -f 2 | sort -n
+}
+
+# Declares the first lost member dead, as the recipe "A member is down" says.
+declare_lost_machine_dead() {
+  local member
+  member=$(kv-member --json | jq '.[] | select(.state != "dead").member' | grep -m 1 -xFf <(lost_members))
+  kv-member dead "$member" --yes >>announced 2>refusal ||
+    { grep -q -- --last-copies refusal && kv-member dead "$member" --last-copies --yes >>announced; }
+}
+
+# start_members ADVICE: starts all members that it names. If only lost machines are left, the operator
+# takes the alternative.
+start_members() {
+  local commands command words has_started=
+  IFS=';' read -ra commands <<<"${1%%,*}"
+  for command in "${commands[@]}"; do
+    read -ra words <<<"$command"
+    [[ -d lost-${words[2]} ]] || { "${words[@]}" && has_started=1; }
+  done
+  [[ -z $has_started && $1 =~ ', or, if '('it is'|'they are')' lost, '(.*) ]] || return 0
+  case ${BASH_REMATCH[2]} in
+    'recipe "The voters have lost their majority"'*) recover_members --lost "$(lost_members | paste -sd ,)" ;;
+    'recipe "A member is down"'*) declare_lost_machine_dead ;;
+    *) follow "${BASH_REMATCH[2]}" ;;
   esac
 }
 
@@ -106,9 +123,7 @@ follow() {
       by_hand "$1"
       ;;
     'on h'* | 'set '*) by_hand "$1" ;;
-    'kv-cluster start '*)
-      if [[ -d lost-${words[2]} ]]; then replace_lost_machine "$1"; else "${words[@]}"; fi
-      ;;
+    'kv-cluster start '*) start_members "$1" ;;
     'kv-cluster '*)
       "${words[@]}"
       eval "$(kv-cluster env)"

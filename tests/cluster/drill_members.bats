@@ -210,7 +210,7 @@ move_address() {
   kv-member pause --yes
   kv-member remove 4 --yes
   lose_machines 2
-  assert_named 1 'next: kv-cluster start 2, or, if it is lost, kv-member dead 2$'
+  assert_named 1 'next: kv-cluster start 2, or, if it is lost, recipe "A member is down"'
   follow_advice 'kv-member undo 4'
   status_is '[.members[] | .member] == [1, 3, 4]'
   assert_nothing_is_lost
