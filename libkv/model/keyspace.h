@@ -37,7 +37,7 @@ struct QuorumSetting {
 struct PendingQuorums {
   /// A weaker W by which writes were acknowledged before the change.
   struct EarlierW {
-    uint8_t lacking = 0;  ///< N - W. Unlike W, it stays valid when N changes.
+    uint8_t lacking = 0;  ///< At most so many of the present replicas lack such a write.
     std::optional<Quorum> by_dc = {};
     friend bool operator==(const EarlierW&, const EarlierW&) = default;
   };

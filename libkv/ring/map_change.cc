@@ -293,6 +293,7 @@ Result<ClusterMap> with_changed_keyspace(const ClusterMap& map, const std::strin
               change.w ? quorum_setting('W', *change.w, n) : keyspace->wanted_w());
     change_quorums(r, w, change.strict.value_or(keyspace->strict), &*keyspace, &next);
   }
+  keep_gets_fresh(map, &next);
   if (change.ttl) KV_TRY(check_ttl(*change.ttl));
   keyspace->ttl = change.ttl.value_or(keyspace->ttl);
   keyspace->bytes_max = change.bytes_max.value_or(keyspace->bytes_max);

@@ -147,12 +147,18 @@ void change_quorums(const QuorumSetting& r, const QuorumSetting& w, bool strict,
   PendingQuorums pending = keyspace->pending.value_or(PendingQuorums());
   const bool waits = is_stronger || keyspace->pending;
   pending.awaits_hints |= is_stronger && had_hints;
-  add_earlier({static_cast<uint8_t>(n - old_w.number), old_w.by_dc}, &pending.earlier);
-  std::erase_if(pending.earlier,
-                [&](const auto& each) { return order.implies(setting_at(each, n), w); });
+  const int lacking = old_w.by_dc ? n - order.size(old_w) : placement.n - keyspace->w;
+  add_earlier({static_cast<uint8_t>(lacking), old_w.by_dc}, &pending.earlier);
+  // While N changes, the steps may demand more of a write than the new W does.
+  if (placement.target_n == 0)
+    std::erase_if(pending.earlier,
+                  [&](const auto& each) { return order.implies(setting_at(each, n), w); });
   const QuorumSetting interim =
       interim_r(order, {keyspace->final_r(), keyspace->r_quorum}, r, w, pending.earlier, n);
-  pending.r = interim != r ? std::optional(r) : std::nullopt;
+  // The previous release records no earlier W, so any write may need the present R.
+  const bool may_miss = map->release < 8 && order.freshness(r, w) != Freshness::none &&
+                        order.size(r) < order.size(keyspace->wanted_r());
+  pending.r = interim != r || may_miss ? std::optional(r) : std::nullopt;
 
   if (placement.target_n != 0) {
     set_while_n_changes(interim, w, order.freshness(r, w) != Freshness::none, placement, keyspace);
@@ -165,7 +171,7 @@ void change_quorums(const QuorumSetting& r, const QuorumSetting& w, bool strict,
   keyspace->strict = strict;
   // The previous release cannot read pending quorums. Only an R that must wait is refused for that.
   const bool is_pending =
-      waits && (!pending.earlier.empty() || !has_hints) && (map->release >= 8 || pending.r);
+      map->release >= 8 ? waits && (!pending.earlier.empty() || !has_hints) : pending.r.has_value();
   keyspace->pending = is_pending ? std::optional(std::move(pending)) : std::nullopt;
   if (is_pending && is_stronger) renew_rows(placement.id, map);
 }
@@ -198,6 +204,35 @@ void follow_n(const Placement& placement, uint64_t n, Keyspace* keyspace) {
   if (!keyspace->pending || !keyspace->pending->r) return;
   uint8_t& later_r = keyspace->pending->r->number;
   later_r = static_cast<uint8_t>(std::max(follow(later_r), n + 1 - keyspace->target_w));
+}
+
+void keep_gets_fresh(const ClusterMap& before, ClusterMap* next) {
+  for (Keyspace& keyspace : next->keyspaces) {
+    const Keyspace* old = before.keyspace(keyspace.id);
+    if (!keyspace.pending || old == nullptr) continue;
+    const Placement &was = *before.placement(old->placement),
+                    &placement = *next->placement(keyspace.placement);
+    const bool promises =
+        !keyspace.r_quorum &&
+        QuorumOrder(*next, placement).freshness(keyspace.wanted_r(), keyspace.wanted_w()) !=
+            Freshness::none;
+    for (PendingQuorums::EarlierW& earlier : keyspace.pending->earlier) {
+      // One member has two slots while a placement grows.
+      const bool was_met = old->r >= std::min<int>(earlier.lacking + 1 + was.grows, was.n);
+      if (placement.n < was.n && !was.grows)
+        earlier.lacking = static_cast<uint8_t>(
+            placement.n - quorum_with_one_fewer(setting_at(earlier, was.n).number, was.n));
+      if (!promises || !was_met) continue;
+      const auto needed = [&earlier](uint8_t n, bool grows) {
+        return static_cast<uint8_t>(std::min<int>(earlier.lacking + 1 + grows, n));
+      };
+      if (keyspace.final_r() < needed(placement.final_n(), false)) {
+        keyspace.pending->r = keyspace.wanted_r();
+        if (placement.target_n != 0) keyspace.target_r = needed(placement.final_n(), false);
+      }
+      keyspace.r = std::max(keyspace.r, needed(placement.n, placement.grows));
+    }
+  }
 }
 
 std::vector<QuorumSetting> write_quorums(const Keyspace& keyspace, const Placement& placement) {

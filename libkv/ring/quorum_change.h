@@ -37,6 +37,10 @@ void change_quorums(const QuorumSetting& r, const QuorumSetting& w, bool strict,
 /// A lowering that is cancelled leaves R and W as they are. `placement` has not changed yet.
 void follow_n(const Placement& placement, uint64_t n, Keyspace* keyspace);
 
+/// Raises R in the next map where gets would cease to meet the writes of an earlier W. Call it
+/// after anything that may have changed N, or a target.
+void keep_gets_fresh(const ClusterMap& before, ClusterMap* next);
+
 /// Returns the keyspace's W, and the earlier ones that some acknowledged writes may only have met.
 std::vector<QuorumSetting> write_quorums(const Keyspace& keyspace, const Placement& placement);
 

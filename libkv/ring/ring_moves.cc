@@ -119,6 +119,7 @@ class Steps final : private NextRing {
         count("automatic raises of N");
     }
     const bool awaits_quorums = change_quorums();
+    keep_gets_fresh(map_, &next_);
     follow_with_voters();
     let_members_go();
     RingStep step = finish(waiting_);
@@ -231,8 +232,9 @@ class Steps final : private NextRing {
 
   Slot next_of(const PartitionKey& key, const PartitionRow& row, const Slot& slot) {
     const bool reads_new = slot.stage == SlotStage::read_new;
-    const bool is_cancelled_raise =
-        map_.placement(key.placement)->is_falling() && has_two_slots(row, slot.owner) && !reads_new;
+    const bool is_cancelled_raise = map_.placement(key.placement)->is_falling() &&
+                                    has_two_slots(row, slot.owner) && !reads_new &&
+                                    !full_.contains(slot.owner);
     // Even a member that leaves takes over from a dead one, unless it cannot be filled.
     const bool is_needed =
         map_.is_dead(slot.owner) && (reads_new || !full_.contains(slot.successor));
@@ -330,7 +332,8 @@ class TowardsPlan final : private NextRing {
       for (PartitionId id = 0; id < placement.table.size(); ++id) {
         PartitionRow* row = &placement.table[id];
         if (!falls && !moves(*row)) lead(row, plan->table[id]);
-        if (!full_.empty()) relieve(placement, row, plan->table[id]);
+        // The previous release would take the steps of a row's two moves together.
+        if (!full_.empty() && map_.release >= 8) relieve(placement, row, plan->table[id]);
       }
     }
     return finish(0);

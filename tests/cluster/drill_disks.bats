@@ -69,7 +69,7 @@ END
     damage_value 3 "$((line + 600))"
   done
   cut -f 1 big | kv-get --tsv --keyspace big --timeout 30s - | cmp - big
-  assert_named 1 "member [23]'s kv-node has 1 partition with damaged blocks"
+  assert_named 1 "member [23]'s kv-node has 1 partition with unreadable blocks"
   follow_advice ''
   kv-repair-now --verify --timeout 60s
   follow_advice ''

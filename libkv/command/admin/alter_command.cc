@@ -101,9 +101,9 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
       propose_in_order(
           session, held, name, options.change,
           [&](const ClusterMap& map) { return apply_as_shown(map, held.map, options); }, messages));
+  const ClusterMap now = options.wait ? wait_until_moved(session, changed.epoch, messages) : *next;
   if (options.wait) {
-    const ClusterMap moved = wait_until_moved(session, changed.epoch, messages);
-    if (moved.keyspace(name) == nullptr || changes_replicas(*next, moved, name))
+    if (now.keyspace(name) == nullptr || changes_replicas(*next, now, name))
       return fail(ErrorKind::conflict, "another command has changed keyspace " + name +
                                            " meanwhile: kv-keyspace show has its replicas");
   } else if (moves_replicas) {
@@ -111,8 +111,12 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
         "the replicas change in the background: kv-status and kv-ring show the progress, and "
         "kv-wait --settled waits for it");
   }
-  if (const Keyspace& altered = *next->keyspace(name); altered.pending && !options.wait)
-    messages.say(pending_quorums_text(altered) + ": kv-wait --settled waits for that");
+  if (now.keyspace(name)->pending)
+    messages.say(pending_quorums_text(*now.keyspace(name)) + ": kv-wait --settled waits for that");
+  if (now.release < 8 && (options.change.w || options.change.strict.value_or(false)))
+    messages.say(
+        "not all members are upgraded, so earlier puts meet a stronger W or strictness only once "
+        "the replicas are equal: kv-wait --settled waits for that");
   KV_ASSIGN(const Report keyspace, changed_keyspace(session, name, options.change, changed));
   return print(messages, options.json ? json_line(keyspace)
                                       : keyspaces_text(Report::array().append(keyspace)));

@@ -83,13 +83,18 @@ void check_unconfirmed_n(Inspection& in) {
 /// Reports the missing replicas that no earlier finding explains.
 void check_missing_replicas(Inspection& in) {
   if (KV_PLANTED(overlook_missing_replicas)) return;
+  MissingReplicas missing = missing_replicas(in.survey);
+  // The other replicas of these partitions wait for the cure of that finding.
+  std::set<PartitionKey> explained;
+  for (const auto& [member, lacking] : missing)
+    if (is_declared_dead(in.survey, member) ? in.has_found(check_shortages) : in.has_blamed(member))
+      explained.insert_range(lacking);
   std::vector<MemberNumber> members;
   std::set<PartitionKey> partitions;
   bool are_all_dead = true;
-  for (auto& [member, lacking] : missing_replicas(in.survey)) {
-    const bool is_dead = is_declared_dead(in.survey, member);
-    if (is_dead ? in.has_found(check_shortages) : in.has_blamed(member)) continue;
-    are_all_dead &= is_dead;
+  for (auto& [member, lacking] : missing) {
+    if (std::ranges::includes(explained, lacking)) continue;
+    are_all_dead &= is_declared_dead(in.survey, member);
     members.push_back(member);
     partitions.merge(lacking);
   }

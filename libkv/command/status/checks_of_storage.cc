@@ -125,10 +125,10 @@ void check_damage(Inspection& in) {
     // Once it has refilled, the damage of its start is history.
     if (!node.copies_damaged || node.refilling != 0U)
       add(node.damaged_at_open, "found damage when it started, in ", "place", "");
-    add(node.trees_unreadable, "has ", "partition", " with damaged blocks");
+    add(node.trees_unreadable, "has ", "partition", " with unreadable blocks");
     add(node.hints_unreadable, "has ", "undecodable hint", "");
     if (!text.empty() && node.copies_not_mended.empty())
-      in.add({{member->member}, node_name(*member) + text, "see storage_corrupt in its log"});
+      in.add({{member->member}, node_name(*member) + text, "its log has the cause"});
   }
 }
 

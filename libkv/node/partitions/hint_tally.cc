@@ -10,8 +10,16 @@
 
 namespace kv {
 
-void HintTally::begin(Engine& engine, LaneTasks& tasks,
-                      std::function<void(const Status&, const UnreadableHints&)> counted) {
+void HintTally::begin(Engine& engine, LaneTasks& tasks, Counted counted) {
+  count_in(engine.snapshot(), engine, tasks, std::move(counted));
+}
+
+void HintTally::retry_count() {
+  if (const auto retry = std::exchange(retry_, nullptr)) retry();
+}
+
+void HintTally::count_in(const std::shared_ptr<const EngineSnapshot>& start, Engine& engine,
+                         LaneTasks& tasks, Counted counted) {
   struct Found {
     int64_t count = 0, bytes = 0;
     std::map<PartitionKey, int64_t> by_partition;
@@ -20,6 +28,7 @@ void HintTally::begin(Engine& engine, LaneTasks& tasks,
   auto found = std::make_shared<Found>();
   RangeWalk walk;
   walk.range = space_range(Space::hint);
+  walk.snapshot = start;
   walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
     const auto partition = partition_of_key(key);
@@ -32,8 +41,14 @@ void HintTally::begin(Engine& engine, LaneTasks& tasks,
   walk.damaged = [found](const Error& error, const auto&) {
     found->unreadable.blocks.push_back(error);
   };
-  walk.paused = [this, found, counted = std::move(counted)](bool ended, const Status& status) {
+  walk.paused = [this, found, start, &engine, &tasks, counted = std::move(counted)](
+                    bool ended, const Status& status) {
     if (!ended) return true;
+    if (!status && status.error().kind != ErrorKind::corrupt) {
+      retry_ = [this, start, &engine, &tasks, counted] { count_in(start, engine, tasks, counted); };
+      counted(status, {});
+      return true;
+    }
     // What could not be read stays uncounted: its partitions may hold hints, as far as is known.
     counted_ = status.has_value();
     failed_ = !counted_;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,10 +24,12 @@ namespace kv {
 
 class HintTally {
  public:
-  /// REQUIRES: called before the first write. `counted` is called once, with the walk's status, and
-  /// with what it could not read.
-  void begin(Engine& engine, LaneTasks& tasks,
-             std::function<void(const Status&, const UnreadableHints&)> counted);
+  /// Gets the status of each walk, and what it could not read.
+  using Counted = std::function<void(const Status&, const UnreadableHints&)>;
+  /// REQUIRES: called before the first write.
+  void begin(Engine& engine, LaneTasks& tasks, Counted counted);
+  /// Repeats the walk if it has failed, and not because of damage.
+  void retry_count();
 
   /// A hint's stored size was `before` bytes and is `after` bytes now; 0: it is not there.
   void changed(const PartitionKey& partition, size_t before, size_t after);
@@ -64,6 +67,10 @@ class HintTally {
   std::vector<PartitionKey> partitions() const;
 
  private:
+  void count_in(const std::shared_ptr<const EngineSnapshot>& start, Engine& engine,
+                LaneTasks& tasks, Counted counted);
+
+  std::function<void()> retry_;
   bool counted_ = false;
   bool failed_ = false;
   uint64_t version_ = 1;

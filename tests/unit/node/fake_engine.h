@@ -26,6 +26,7 @@ struct FakeStore {
   std::vector<CorruptRange> corruption;
   std::map<std::string, std::string> flushed_rows;  ///< What the tables hold.
   Sequence flushed = 0;
+  std::string failing_walk;  ///< Walks from this key fail, with an error that is no damage.
 };
 
 class FakeEngine final : public Engine {
@@ -169,11 +170,13 @@ class FakeEngine final : public Engine {
     Iterator(std::vector<std::pair<std::string, std::string>> rows, std::set<std::string> damaged,
              std::optional<KeyRange> block)
         : rows_(std::move(rows)), damaged_(std::move(damaged)), block_(std::move(block)) {}
-    bool valid() const override { return at_ < rows_.size() && !is_damaged(); }
+    bool fails = false;
+    bool valid() const override { return !fails && at_ < rows_.size() && !is_damaged(); }
     void next() override { ++at_; }
     BytesView key() const override { return rows_[at_].first; }
     BytesView value() const override { return rows_[at_].second; }
     Status status() const override {
+      if (fails) return fail(ErrorKind::io, "Cannot allocate memory");
       if (at_ < rows_.size() && is_damaged()) return fail(ErrorKind::corrupt, "a rotten block");
       return {};
     }
@@ -246,7 +249,9 @@ class FakeEngine final : public Engine {
     auto end = range.to.empty() ? all.end() : all.lower_bound(range.to);
     std::vector<std::pair<std::string, std::string>> rows(begin, end);
     if (reverse) rows.assign(std::make_reverse_iterator(end), std::make_reverse_iterator(begin));
-    return std::make_unique<Iterator>(std::move(rows), damaged, damaged_block);
+    auto iterator = std::make_unique<Iterator>(std::move(rows), damaged, damaged_block);
+    iterator->fails = !range.from.empty() && range.from == store_->failing_walk;
+    return iterator;
   }
 
   Result<Lookup> look_up(const std::string& key, FoundIn where) const {

@@ -43,6 +43,16 @@ TEST(FullReplicasTest, RemovingTheFullMembersEndsALoweringThatTheyHoldUp) {
   EXPECT_EQ(map.members.size(), 4U);
 }
 
+TEST(FullReplicasTest, AFullMemberWithTheSecondSlotOfACancelledRaiseCanLeave) {
+  ClusterMap raised = altered(map_with(5, {}), {.n = 4});
+  ASSERT_TRUE(advance_moves(&raised));
+  for (MemberNumber full = 1; full <= 5; ++full) {
+    ClusterMap map = with_state(altered(raised, {.n = 3}), full, MemberState::leaving).value();
+    for (int steps = 0; advance_moves(&map, {full}); ++steps) ASSERT_LT(steps, 100);
+    EXPECT_TRUE(is_at_rest(map)) << full;
+  }
+}
+
 TEST(FullReplicasTest, NoStepOfARaiseBeginsBesideAFullDisk) {
   const ClusterMap map = finished(altered(map_with(3, {.n = 1}), {.n = 2}), {1});
   EXPECT_EQ(map.placements[0].n, 1);

@@ -38,6 +38,10 @@ class WrittenSets {
     const Keyspace& keyspace = *map.keyspace("default");
     const PartitionRow& row = first_row(map);
     if (before_) spread(*before_, row);
+    // All replicas were compared before a change of quorums ended.
+    if (before_ && before_->keyspace("default")->pending && !keyspace.pending &&
+        map.reason.starts_with("moves"))
+      writes_[""] = quorums(*before_, *before_->keyspace("default"), Access::write, "");
     note(map, keyspace);
     for (const char* dc : {"", "a", "b", "c"}) {
       for (const Bits members : quorums(map, keyspace, Access::write, dc))
@@ -65,7 +69,8 @@ class WrittenSets {
   void note(const ClusterMap& map, const Keyspace& keyspace) {
     std::ostringstream line;
     line << "\ntarget " << +map.placement(keyspace.placement)->target_n << " R " << +keyspace.r
-         << " W " << +keyspace.w << ":";
+         << " W " << +keyspace.w << " then " << +keyspace.final_r() << " " << +keyspace.final_w()
+         << (keyspace.pending ? " pending:" : ":");
     for (const Slot& slot : first_row(map).slots)
       line << " " << slot.owner << ">" << slot.successor << "/" << static_cast<int>(slot.stage);
     log_ += line.str();
@@ -132,8 +137,8 @@ void expect_quorums_to_meet(ClusterMap map, uint64_t seed,
                             const std::function<KeyspaceChange(Random&)>& draw) {
   Random random(seed);
   WrittenSets sets;
-  sets.look(map);
   for (int changes = 10; changes > 0; --changes) {
+    ASSERT_NO_FATAL_FAILURE(sets.look(map));
     map = altered(map, draw(random));
     for (uint64_t steps = changes == 1 ? 1000 : random.below(10); steps > 0; --steps) {
       ASSERT_NO_FATAL_FAILURE(sets.look(map));
@@ -155,6 +160,22 @@ TEST(LowerCopiesTest, EveryReadMeetsEveryEarlierWriteWhileNRisesAndFalls) {
           ASSERT_NO_FATAL_FAILURE(
               expect_quorums_to_meet(map_with(7, {.n = n, .r = r, .w = w}), seed, draw));
         }
+}
+
+TEST(LowerCopiesTest, EveryReadMeetsEveryEarlierWriteWhileRAndWChangeToo) {
+  for (uint64_t seed = 1; seed <= 2000; ++seed) {
+    SCOPED_TRACE(seed);
+    uint64_t n = 3;
+    const auto draw = [&n](Random& random) {
+      KeyspaceChange change;
+      if (random.chance(0.6)) change.n = n = 1 + random.below(5);
+      if (change.n && random.chance(0.5)) return change;
+      change.w = 1 + random.below(n);
+      change.r = n + 1 - *change.w + (random.chance(0.8) ? 0 : random.below(*change.w));
+      return change;
+    };
+    ASSERT_NO_FATAL_FAILURE(expect_quorums_to_meet(map_with(5, {.strict = true}), seed, draw));
+  }
 }
 
 TEST(LowerCopiesTest, LocalAndLinearizableQuorumsMeetWhileCentresChange) {

@@ -114,8 +114,9 @@ TEST_F(MapChangeTest, RAndWMayBeCountedByDataCentre) {
   EXPECT_EQ(each->keyspace("b")->r_quorum, Quorum::each);
   map_ = *with_changed_keyspace(map_, "a", {.r = 1, .w = number(Quorum::all)});
   const Keyspace changed = *map_.keyspace("a");
-  EXPECT_EQ(std::pair(changed.r, changed.w), std::pair(uint8_t{1}, uint8_t{3}));
-  EXPECT_FALSE(changed.r_quorum || changed.w_quorum);
+  EXPECT_EQ(changed.wanted_r(), QuorumSetting{1});
+  EXPECT_EQ(changed.wanted_w(), QuorumSetting{3});
+  EXPECT_EQ(changed.r_quorum, Quorum::local) << "until the replicas are in sync";
 }
 
 // A read that met each write with two copies meets it with three.

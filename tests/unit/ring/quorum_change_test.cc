@@ -60,11 +60,11 @@ TEST(QuorumChangeTest, LossesAreJudgedByTheEarlierWUntilTheEnd) {
   EXPECT_EQ(write_quorums(done.keyspaces[0], done.placements[0]), std::vector<QuorumSetting>{{3}});
 }
 
-TEST(QuorumChangeTest, BesideThePreviousReleaseOnlyAnRThatMustWaitNeedsTheNewFormat) {
+TEST(QuorumChangeTest, BesideThePreviousReleaseOnlyALowerRIsRefused) {
   ClusterMap map = map_with(3, {.strict = true});
   map.release = 7;
-  EXPECT_LT(altered(map, {.w = 3}).release_needed(), 8);
-  EXPECT_EQ(altered(map, {.r = 1, .w = 3}).release_needed(), 8);
+  map = altered(map, {.w = 3});
+  EXPECT_EQ(with_changed_keyspace(map, "default", {.r = 1}).error().code, ErrorCode::old_release);
 }
 
 // The model counts the replicas that the least replicated write has. Only the end of a change of

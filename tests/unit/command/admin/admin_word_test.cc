@@ -6,10 +6,12 @@
 #include <gtest/gtest.h>
 
 #include "libkv/client/admin_network.h"
+#include "libkv/codec/map_codec.h"
 #include "libkv/command/admin/member_guards.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/remedies.h"
 #include "tests/unit/command/status/survey_sample.h"
+#include "tests/unit/ring/moving_maps.h"
 
 namespace kv {
 namespace {
@@ -61,8 +63,11 @@ class AcceptLossTest : public ::testing::Test, public AdminNetwork {
           continue;
         }
       }
-      answers.emplace_back(
-          msg::Told{1, Answer::ok, "", question.verb == "status" ? status(member) : ring()});
+      const Report map = Report::object().set("map", encode_map(map_with(3, {})));
+      answers.emplace_back(msg::Told{1, Answer::ok, "",
+                                     question.verb == "status" ? status(member)
+                                     : question.verb == "map"  ? map
+                                                               : ring()});
     }
     return answers;
   }

@@ -27,11 +27,11 @@ TEST(ClusterStatus, ShowsARowForEachMember) {
       "MEMBER  DC   HOST  SEEN   DAEMONS  EPOCH  SLOTS  KEYS  DISK    HINTS  OWED  REFILLING"
       "  PROVEN  RECLAIMABLE  RELEASE\n"
       "1       dc1  h1    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -            0.6\n"
+      "3s      -            0.7\n"
       "2       dc1  h2    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -            0.6\n"
+      "3s      -            0.7\n"
       "3       dc1  h3    alive  4/4      4      2      100   1.9MiB  0      0     0          "
-      "3s      -            0.6\n");
+      "3s      -            0.7\n");
 }
 
 TEST(ClusterStatus, NobodyIsToStartAMemberThatIsDeclaredDead) {
@@ -248,23 +248,29 @@ TEST(ClusterStatus, StandInsAloneReadNothing) {
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 1u);
 }
 
+TEST(ClusterStatus, AMemberThatOwesRecordsIsNotToStopBesideARefill) {
+  ClusterSurvey survey = sample_survey();
+  Report keyspace = Report::object().set("name", "default").set("placement", 1);
+  survey.ring.set("keyspaces", Report::array().append(keyspace.set("r", 1).set("w", 2)));
+  const Report copy = Report::object().set("placement", 2).set("partition", 1);
+  edit(survey.members[0].status, "node")->set("copies_refilling", Report::array().append(copy));
+  EXPECT_EQ(lost_without(survey, 3), std::vector<uint64_t>());
+  edit(survey.members[2].status, "node")->set("owed", 1);
+  EXPECT_EQ(lost_without(survey, 3), std::vector<uint64_t>{1});
+}
+
 TEST(ClusterStatus, TheLastWholeCopyIsNotToStop) {
   ClusterSurvey survey = sample_survey();
-  survey.ring.set("keyspaces",
-                  Report::array().append(
-                      Report::object().set("name", "default").set("placement", 1).set("r", 2)));
+  Report keyspace = Report::object().set("name", "default").set("placement", 1);
+  survey.ring.set("keyspaces", Report::array().append(keyspace.set("r", 2).set("w", 2)));
   const auto lost = [&survey](uint64_t member) { return lost_without(survey, member); };
   const Report copy = Report::object().set("placement", 1).set("partition", 1);
+  EXPECT_EQ(lost(3), std::vector<uint64_t>());
   for (const size_t member : {0, 1}) {
-    EXPECT_EQ(lost(3), std::vector<uint64_t>()) << member << " refill";
     edit(survey.members[member].status, "node")
         ->set("copies_refilling", Report::array().append(copy));
-    // The third copy may lack what it owes.
-    edit(survey.members[2].status, "node")->set("owed", 1);
     EXPECT_EQ(lost(3), std::vector<uint64_t>{1});
-    edit(survey.members[2].status, "node")->set("owed", 0);
   }
-  EXPECT_EQ(lost(3), std::vector<uint64_t>{1});
   EXPECT_EQ(lost(1), std::vector<uint64_t>());
   EXPECT_EQ(number_at(status_of(survey), {"verdict", "reads_fail"}), 0u);
   // One that has all again, and takes part in no round yet, counts but for linearizable keys.
@@ -417,7 +423,7 @@ TEST(ClusterStatus, WhatSomebodyShouldLookIntoIsTold) {
   EXPECT_EQ(troubles(survey),
             (Texts{"member 2's kv-node takes no writes: 1.spare: No space left on device",
                    "member 2's kv-node found damage when it started, in 2 places, and has 1 "
-                   "partition with damaged blocks: see storage_corrupt in its log"}));
+                   "partition with unreadable blocks: its log has the cause"}));
   EXPECT_NE(status_text(status_of(survey)).find("\ntrouble: member 2's kv-node takes no writes"),
             std::string::npos);
 }

@@ -67,7 +67,8 @@ TEST(KnownLosses, ACopyIsLostUntilItTakesPartInRoundsAgain) {
 }
 
 TEST(KnownLosses, NoCopyIsWholeIfAllAreOutdatedOrDamaged) {
-  EXPECT_TRUE(losses_after({.refilling = {3}, .outdated = {3}, .damaged = {1}}).partitions().empty());
+  EXPECT_TRUE(
+      losses_after({.refilling = {3}, .outdated = {3}, .damaged = {1}}).partitions().empty());
   EXPECT_TRUE(losses_after({.refilling = {3}, .damaged = {1, 2}}).partitions().empty());
   EXPECT_EQ(losses_after({.refilling = {2, 3}, .outdated = {3}, .damaged = {1}}).all_copies.size(),
             1U);
@@ -85,10 +86,12 @@ TEST(KnownLosses, ASuccessorStandsForItsSlotOnceItIsRead) {
 
 TEST(KnownLosses, TheMajorityOfOneDataCentreIsALocalQuorum) {
   const std::vector<Slot> slots = {{1}, {2}, {3}, {4}, {5}, {6}};
-  EXPECT_FALSE(
-      losses_after({.slots = slots, .refilling = {2}, .dead = {1}, .is_local = true}).partitions().empty());
-  EXPECT_TRUE(
-      losses_after({.slots = slots, .refilling = {4}, .dead = {1}, .is_local = true}).partitions().empty());
+  EXPECT_FALSE(losses_after({.slots = slots, .refilling = {2}, .dead = {1}, .is_local = true})
+                   .partitions()
+                   .empty());
+  EXPECT_TRUE(losses_after({.slots = slots, .refilling = {4}, .dead = {1}, .is_local = true})
+                  .partitions()
+                  .empty());
 }
 
 TEST(KnownLosses, ARaiseToAnOddNInventsNoLoss) {

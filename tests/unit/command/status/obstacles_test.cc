@@ -42,9 +42,9 @@ TEST(Obstacles, AnOutdatedKeyComesBeforeTheAdviceToStartTheMember) {
 
 TEST(Obstacles, AMemberWhoseReleaseIsTooOldIsNamed) {
   ClusterSurvey survey = sample_survey();
-  edit(survey.members[2].cluster)->set("capabilities", 2046);
+  edit(survey.members[2].cluster)->set("capabilities", capabilities_of(kOldestServedRelease));
   EXPECT_TRUE(blockers(survey).empty()) << "the previous release serves beside this one";
-  edit(survey.members[2].cluster)->set("capabilities", 1022);
+  edit(survey.members[2].cluster)->set("capabilities", capabilities_of(kOldestServedRelease - 1));
   ASSERT_EQ(blockers(survey).size(), 1U);
   EXPECT_TRUE(begins_a_line(troubles(survey), "member 3 runs a release before 0.7.0"));
 }
@@ -95,7 +95,7 @@ TEST(Obstacles, EachSilentVoterMayBeCutOff) {
     set_liveness(survey, 1, member, "down");
   }
   const std::string advice = verdict_text(status_of(survey));
-  EXPECT_NE(advice.find("3, or, if it runs, recipe \"The network is split"), std::string::npos)
+  EXPECT_NE(advice.find("3, or, if they run, recipe \"The network is split"), std::string::npos)
       << advice;
 }
 
@@ -139,7 +139,7 @@ TEST(Obstacles, AMemberThatIsSilentMayBeCutOff) {
   EXPECT_TRUE(
       verdict_text(status_of(survey))
           .ends_with(", or, if it runs, recipe \"The network is split\" in troubleshooting.md, "
-                     "or, if it is lost, kv-member dead 3"));
+                     "or, if it is lost, recipe \"A member is down\" in troubleshooting.md"));
 }
 
 /// Member 1's coordinator has had this many answers of each member, member 2's in `mean_us`.

@@ -144,7 +144,7 @@ void follow_advice(Cluster cluster, bool has_spare_hosts) {
       if (alternative(advice, "there is no spare host").empty()) cluster.rest();
       command = alternative(cluster.advice(), "there is no spare host");
       ASSERT_NE(command, "") << advice;
-    } else if (command.empty()) {
+    } else if (command.empty() && advice != "kv-wait --settled") {
       command = advice.substr(0, advice.find(','));
     }
     // kv-recover has its own tests.

@@ -41,15 +41,14 @@ TEST_F(MapUpgradeTest, TheReleaseRisesOnceAllMembersWereSeenToRunIt) {
   EXPECT_EQ(agree(), kOwnRelease);
 }
 
-TEST_F(MapUpgradeTest, AMonitorWaitsForTheReleaseAndKeepsItFromFalling) {
-  const ClientAccess monitor{
-      "watcher", std::string(ClientAccess::kKeyBytes, 'k'), ClientRole::monitor, {}};
-  EXPECT_FALSE(with_client(held_, monitor));
+TEST_F(MapUpgradeTest, PendingQuorumsWaitForTheReleaseAndKeepItFromFalling) {
+  const KeyspaceChange change{.r = 1, .w = 3};
+  EXPECT_FALSE(with_changed_keyspace(held_, "default", change));
   ASSERT_EQ(agree(), kOwnRelease);
-  held_ = with_client(held_, monitor).value();
+  held_ = altered(held_, change);
   members_[4].release = kOldestServedRelease;
   EXPECT_EQ(agree(), kOwnRelease);
-  EXPECT_EQ(decode_map(encode_map(held_)).value().clients.back(), monitor);
+  EXPECT_TRUE(held_.keyspaces[0].pending);
 }
 
 TEST_F(MapUpgradeTest, OnlyADowngradeLowersIt) {

@@ -183,6 +183,20 @@ TEST_F(HintTest, TheTallySurvivesARestart) {
   EXPECT_EQ(replica->counters().hint_bytes, held);
 }
 
+TEST_F(HintTest, ACountThatFailsIsRepeatedOverTheSameState) {
+  open(4);
+  merge("a", foreign(1, 1, "x"), {2});
+  store.failing_walk = space_range(Space::hint).from;
+  crash_and_open();
+  EXPECT_FALSE(replica->has_counted_hints());
+  merge("b", foreign(1, 1, "x"), {2});
+  store.failing_walk.clear();
+  replica->on_tick();
+  run();
+  EXPECT_TRUE(replica->has_counted_hints());
+  EXPECT_EQ(replica->counters().hints, 2U);
+}
+
 TEST_F(HintTest, PagesGoOnWhereTheyEnded) {
   open(4);
   for (int i = 0; i < 25; ++i) merge("k" + std::to_string(i), foreign(1, 1, "x"), {2});

@@ -65,6 +65,11 @@ class AntiEntropyWorld {
     view_.map = std::make_shared<const ClusterMap>(std::move(map));
   }
   void set_map(std::shared_ptr<const ClusterMap> map) { view_.map = std::move(map); }
+  /// No refill then waits for a map that has the loss of the sloppy keyspace.
+  void record_loss() {
+    set_map(std::make_shared<const ClusterMap>(
+        with_losses(*view_.map, {partition()}, {view_.map->keyspaces[0].id})));
+  }
   void make_strict(uint8_t w) {
     ClusterMap map = *view_.map;
     map.keyspaces[0].strict = true;
@@ -223,10 +228,7 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
     if (how.strict_w > 0) world.make_strict(how.strict_w);
     if (how.third_is_dead) world.declare_dead(world.slot(2));
     if (how.n_rises) world.add_copy_at_fallback();
-    // A sloppy loss has its own test.
-    const ClusterMap& map = *world.view().map;
-    world.set_map(std::make_shared<const ClusterMap>(
-        with_losses(map, {world.partition()}, {map.keyspaces[0].id})));
+    world.record_loss();
     AntiEntropy machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
@@ -847,7 +849,8 @@ TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneCanReadItsKeys) {
 }
 
 TEST(AntiEntropy, ARefillTrustsADamagedCopyOnlyIfItCanReadWhatWasLost) {
-  const AntiEntropyWorld world;
+  AntiEntropyWorld world;
+  world.record_loss();
   msg::OwedTold told;
   told.refilling = told.incomplete = {world.partition()};
   const auto ends = [&](const msg::Gap& damaged) {

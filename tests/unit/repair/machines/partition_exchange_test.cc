@@ -64,7 +64,7 @@ class TwoCopies {
 
   Instant now{};
   uint32_t clients = 0;  ///< Requests that the peer has of them in a second.
-  Round rounds[3] = {0, 0, 0};
+  Round rounds[4] = {};
   MemberNumber silent = 0;  ///< It has lost something.
   MemberNumber full = 0;    ///< It has no room for merges.
   MemberNumber unreachable = 0;
@@ -146,7 +146,7 @@ class TwoCopies {
     ADD_FAILURE() << "an exchange does not ask this";
   }
 
-  Copy copies_[3];
+  Copy copies_[4];
   RepairActions actions_;
   RepairRequestIds ids_{1};
   const PartitionExchange::Slots slots_;
