@@ -313,6 +313,11 @@ int main(int argc, char** argv) {
   const auto told = perform(*session, words, messages);
   if (!told) return kv::to_int(kv::tell_failure(messages, told.error()));
   if (const std::string waits = kv::what_waits_text(*told); !waits.empty()) messages.say(waits);
+  if (words.action == "create" && (words.keyspace.r || words.keyspace.w) &&
+      kv::text_at(*told, {"n_origin"}) == "automatic")
+    messages.say(
+        "N will rise as hosts join, and an R or W that is a majority now stays one: set others "
+        "with kv-keyspace alter then, or fix N with --n");
   if (words.json) return kv::to_int(kv::print(messages, kv::json_line(*told)));
   const bool is_list = told->kind() == kv::Report::Kind::array;
   return kv::to_int(

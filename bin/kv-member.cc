@@ -106,8 +106,9 @@ std::vector<kv::ActionHelp> member_actions() {
        "",
        "Give up the data that no replica has",
        "While a partition may have lost data, the cluster is not healthy, no backup is complete, "
-       "and\nstrict and cp requests fail there. The command lists what is at risk, and asks. Use "
-       "it only if\nkv-status advises it.",
+       "and\nstrict reads and cp requests fail there. The command lists what is at risk, and asks. "
+       "Use "
+       "it\nonly if kv-status advises it.",
        {"--yes", "--dry-run"},
        {{"kv-member plan accept-loss", "only list the partitions"}}},
       {"vouch",

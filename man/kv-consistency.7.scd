@@ -282,7 +282,7 @@ A refill does not end if all replicas of a partition have lost data, or if a wri
 keyspace, and W replicas in a strict keyspace (with _local-quorum_, a majority in any one data centre). A replica counts as lost
 until its refill has ended, or if its member is dead. Until an admin runs *kv-member accept-loss*:
 
-- Strict and cp requests fail, and no dump or backup is complete.
+- Strict reads and cp requests fail, and no dump or backup is complete.
 - Sloppy requests use the data that is left, and scans print a warning.
 - *kv-status*(1) names the partition and its keyspaces.
 

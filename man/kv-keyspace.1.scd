@@ -61,29 +61,31 @@ the member. If a disk fills later, the change waits until you free space or remo
 *Cancelling.* Alter the keyspace again, at any time. *kv-status*(1) shows the command that cancels the remaining steps.
 If you ask for the original N or placement, replicas that were already dropped are copied again.
 
-Lowering N, or an N above 7, is refused while a member runs a release without these features (_/usr/share/doc/kv/upgrading.md_).
 _operations.md_ has the recipes for adding and retiring a data centre.
 
 ## Automatic N
 
 A keyspace that was created without *--n* and *--placement*, such as *default*, has an *automatic* N. If that is below 3, it rises by
 itself as hosts join, up to 3, and the plan of *kv-member add* says so. The rise waits while moves are paused or a replica's disk is
-full. N never falls by itself.
+full. N never falls by itself. R and W follow as in any change of N, so with one replica they become majorities, even if you have
+named them. With two replicas, a majority is both, so requests fail while either member is down.
 
 If you name an N or a placement in *create* or *alter*, N is *chosen*, and stays as it is. *alter* asks first if that also pins the N
-of other keyspaces. Below 3, keyspaces with a chosen and an automatic N never share partitions.
+of other keyspaces. Below 3, keyspaces with a chosen and an automatic N never share partitions. To give one keyspace an N of its
+own, create another with *--n*, and copy the keys with *kv-dump*(1) and *kv-restore*(1).
 
 # CHANGING THE QUORUMS
 
 A new W, a new strictness and a higher R apply to requests at once, so *alter --w 1* can restore writes during an outage.
 
 If W or the strictness becomes stronger, earlier writes do not meet it yet. The change is then *pending* until the hints are handed
-off and the replicas are in sync, and only from then on do the stronger promises cover those writes. Backups stay complete
-throughout. A lower R that would miss earlier puts also takes effect only then. An R that does not overlap with the new W promises no
+off and the replicas are in sync, and only from then on do the stronger promises cover those writes. Until then, a backup is
+complete only if it meets the earlier W, too. A lower R that would miss earlier puts also takes effect only then. An R that does not overlap with the new W promises no
 fresh gets, and applies at once.
 
-*alter* says what is pending, *kv-status*(1) says what it waits for, and *--wait* and *kv-wait --settled* wait for its end. A change
-whose R must wait is refused while a member runs the previous release.
+*alter* says what is pending, *kv-status*(1) says what it waits for, and *--wait* and *kv-wait --settled* wait for its end. While N or
+the quorums change, *list* and *show* print the settings to come, and the column NOW has the present N or R. While a member runs the
+previous release, nothing is pending, and a lower R that promises fresh gets is refused.
 
 # READ-ONLY AND PROTECTED KEYSPACES
 

@@ -20,7 +20,7 @@ bool is_living_replica(const ClusterMap& map, const PartitionRow& row, const Slo
   return !map.is_dead(slot.owner) && !has_two_slots(row, slot.owner);
 }
 
-/// Of the slots of a row, the most urgent one is dropped. A second slot goes first, because the
+/// The most urgent slot of a row is dropped. A second slot goes first, because the
 /// quorums of the lower N do not allow for one. A full replica could not be brought in sync.
 auto urgency_of_drop(const ClusterMap& map, const Placement& placement, const PartitionRow& row,
                      const Slot& slot, const FullMembers& full) {

@@ -542,7 +542,8 @@ Result<MovePlan> plan_moves(const ClusterMap& map) {
       plan.warnings.push_back("N of keyspace " + keyspaces_in(map, {{placement.id, 0}}) +
                               " rises from " + std::to_string(target.n) + " to " +
                               std::to_string(n) +
-                              ", because nobody has chosen it: kv-keyspace alter --n sets another");
+                              ", because nobody has chosen it: kv-keyspace alter --n sets another" +
+                              (n == 2 ? "; until there is a third host, requests need both" : ""));
       target.n = n;
     }
     KV_ASSIGN(const PlacementPlan table, compute_table_with_the_dead(map, target, owners));

@@ -66,7 +66,7 @@ replicas_of() {
 
 @test "a lowering that waits for a member can be cancelled, and its --wait then exits 5" {
   start_cluster 4 --partitions 8
-  kv-keyspace alter default --strict
+  kv-keyspace alter default --strict --wait
   pairs 60 old | kv-put --tsv
   kv-cluster stop 4 kv-repair
   kv-keyspace alter default --n 2 --yes --wait 2>progress 3>&- &

@@ -29,8 +29,10 @@ lose_node_directories() {
   pairs 60 value | kv-put --tsv --keyspace flags
   pairs 60 value | kv-put --tsv --keyspace scratch
   begin_serving
-  kv-cluster add 2>&1 | tee plan
-  grep 'N of keyspace default, flags rises from 1 to 2' plan
+  assert_exit 2 kv-keyspace alter default --n 3
+  assert_message 'N=3 needs as many members'
+  kv-member plan add 2=ipc:///nowhere | grep 'N of keyspace default, flags rises from 1 to 2'
+  kv-cluster add
   await_puts 300
   kv-cluster add
   await_puts 300
@@ -111,6 +113,7 @@ lose_node_directories() {
   assert_exit 0 kv-keyspace alter sessions --r 1 --w 3
   grep 'kv-wait --settled waits for that' err
   assert_equal "$(settings_of sessions)" '[3,2,3]'
+  kv-keyspace list | grep -E '^sessions +ap +3 +1 +3 .* R=2$'
   await 30 status_is 'any(.findings[]; .code == "quorums-change" and (.evidence | test("waits for member 3")))'
 
   # Without any kv-repair, member 3 keeps its old values.
@@ -129,7 +132,9 @@ lose_node_directories() {
   start_cluster 3 --partitions 8
   fill_disk() {
     use_small_disk "$1" 200m
-    cat /dev/zero >"/proc/$(pid_of "$1" kv-node)/root$(data "$1")/node/other" || true
+    local pid
+    read -r pid _ <"$KV_CLUSTER_DIR/member-$1/kv-node.pid"
+    cat /dev/zero >"/proc/$pid/root$(data "$1")/node/other" || true
     await 60 status_is ".members[$1 - 1].disk_is_full"
   }
   fill_disk 1

@@ -58,26 +58,6 @@ load members
   await 60 is_named
 }
 
-@test "a cluster that began on one member gets its three copies" {
-  start_cluster 1 --partitions 16
-  seq 50 | sed 's/.*/key-&\t&/' >pairs
-  kv-put --tsv <pairs
-  assert_exit 2 kv-keyspace alter default --n 3
-  assert_message 'N=3 needs as many members'
-  kv-cluster add 2
-  eval "$(kv-cluster env)"
-  kv-keyspace create twin --n 1
-  assert_exit 0 kv-keyspace alter default --n 3 --json --yes
-  assert_equal "$(jq -c '[.n, .r, .w]' out)" '[3,2,2]'
-  grep -E 'twin +N=1 R=1 W=1 +N=3 R=2 W=2 +1 member' err
-  # The moves that spread the new copies begin by themselves.
-  kv-wait --settled --timeout 120s
-  assert_equal "$(kv-ring --json | jq -c '[.placements[0].rows[].slots | map(.owner) | unique | length] | unique')" '[3]'
-  kv-cluster kill 1
-  kv-scan --tsv | sort >scanned
-  sort pairs | cmp - scanned
-}
-
 @test "a member joins with the weight that add gives it" {
   start_cluster 3 --partitions 8
   local gossip=ipc://$KV_CLUSTER_DIR/new/gossip

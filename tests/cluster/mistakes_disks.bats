@@ -106,7 +106,7 @@ lose_one_of_two_holders() {
   lose_node_data 2
   kv-cluster start 2
   kv-cluster start 1
-  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp, strict'
+  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp, default, strict'
   assert_exit 3 kv-get --timeout 1s --keyspace cp k001
   assert_exit 3 kv-get --timeout 1s --keyspace strict k001
   kv-member accept-loss --yes

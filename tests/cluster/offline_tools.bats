@@ -198,11 +198,12 @@ END
   jq -e '.corrupt == 0 and .unverified == 1' out
 }
 
-@test "kv-fsck: a file that opens and cannot be read is a finding" {
+@test "kv-fsck: a file that opens and cannot be read is not called corrupt" {
   rm "node/$table"
   mkdir "node/$table"
-  assert_exit 6 kv-fsck node
-  grep -q "^node/$table: offset [0-9]*: footer: it cannot be read: " out
+  assert_exit 8 kv-fsck node
+  assert_message "node/$table: read: Is a directory"
+  grep -q '^node: not verified 1; ' out
 }
 
 @test "kv-fsck: where the metadata is damaged or another's, no file is called a leftover or passed over" {

@@ -99,7 +99,7 @@ decoded_fields_exist() {
       repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;
       node.oldest_intents.*) source=node/maintenance/intent_search.cc ;;
-      not_reached_by | time_is_disputed | members.settings_differ | members.too_old) source=coordinator/admin_desk.cc ;;
+      not_reached_by | time_is_disputed | members.settings_differ | members.too_old | members.silent_seconds) source=coordinator/admin_desk.cc ;;
       *) fail "no daemon reports $field" || return ;;
     esac
     grep -qF "\"${field##*.}\"" "$project/libkv/$source" || fail "$source does not write $field" || return

@@ -269,6 +269,9 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
   messages.say(losses.stops_requests
                    ? "the loss is accepted, and these partitions serve all requests again"
                    : "the loss is accepted");
+  messages.say(
+      "kv-restore --keep-existing brings back the missing keys from a backup that was made before "
+      "the loss: do that before newer backups replace it");
   return ExitCode::done;
 }
 

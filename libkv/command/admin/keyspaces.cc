@@ -12,6 +12,7 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/reported_map.h"
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
 #include "libkv/frontend/answers.h"
@@ -340,6 +341,12 @@ std::string keyspaces_text(const Report& keyspaces) {
   add_column("USED", [](const Report& keyspace) {
     const auto ratio = copy_at(keyspace, {"limit_used_ratio"}).as_real();
     return ratio ? std::to_string(static_cast<uint64_t>(*ratio * 100)) + "%" : "-";
+  });
+  add_column("NOW", [](const Report& keyspace) -> std::string {
+    if (is_n_changing(keyspace)) return "N=" + shown_at(keyspace, {"now", "n"});
+    if (flag_at(keyspace, {"pending", "holds_r"}))
+      return "R=" + replicas_text(*keyspace.find("now"), "r");
+    return keyspace.find("pending") != nullptr ? "pending" : "-";
   });
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));

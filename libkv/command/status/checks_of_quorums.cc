@@ -201,14 +201,12 @@ void check_unconfirmed_starts(Inspection& in) {
 
 void check_lost_data(Inspection& in) {
   const KnownLosses losses = known_losses(in.survey);
-  const char* effect = losses.stops_requests
-                           ? ": strict and cp requests fail there"
-                           : ": acknowledged writes may be missing, and no backup is complete";
-  const char* cure =
-      losses.holders.empty()
-          ? "run kv-member accept-loss, and restore or write again the keys that you need"
-          : "put back any data directory that is missing, or, if the disks are dead, run "
-            "kv-member accept-loss";
+  const std::string effect =
+      std::string(": acknowledged writes may be missing, and no backup is complete") +
+      (losses.stops_requests ? "; strict reads and cp requests fail there" : "");
+  const std::string cure =
+      std::string(losses.holders.empty() ? "" : "put back any data directory that still exists, ") +
+      "run kv-member accept-loss, and then restore the keys from an earlier backup";
   for (const std::string& loss : describe(losses, in.survey))
     in.add(
         {{losses.holders.begin(), losses.holders.end()},
