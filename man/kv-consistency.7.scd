@@ -322,7 +322,8 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 - A _local-quorum_ put is only as durable as the majority that acknowledged it. If a data centre's majority then grew, because a
   move was cancelled or ended beside a full disk, kv judges losses by the larger one before repair has spread that put.
 - Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
-  losses. The same is true once a majority of a cp key's replicas is declared dead. Accepting covers only the loss that was shown.
+  losses. The same is true once a write quorum is declared dead: the plan of *kv-member dead* names the keyspaces, and agreeing
+  to it accepts that loss. Accepting covers only the loss that was shown.
 
 ## Clones and dead members
 

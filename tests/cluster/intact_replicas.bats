@@ -31,7 +31,12 @@ lose_node_directories() {
   begin_serving
   assert_exit 2 kv-keyspace alter default --n 3
   assert_message 'N=3 needs as many members'
-  kv-member plan add 2=ipc:///nowhere | grep 'N of keyspace default, flags rises from 1 to 2'
+  mkdir "$KV_CLUSTER_DIR/new"
+  sed -e 's/member-1/new/g' -e 's/^member = 1/member = 9/' -e 's/^host = .*/host = "new"/' -e '/^seeds/d' \
+    "$(kv-cluster dir 1)/kv.toml" >new.toml
+  in_background kv-gossip --config new.toml >gossip.log 2>&1
+  await 60 test -S "$KV_CLUSTER_DIR/new/gossip"
+  kv-member plan add "9=ipc://$KV_CLUSTER_DIR/new/gossip" | grep 'N of keyspace default, flags rises from 1 to 2'
   kv-cluster add
   await_puts 300
   kv-cluster add

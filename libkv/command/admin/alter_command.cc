@@ -101,7 +101,9 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
       propose_in_order(
           session, held, name, options.change,
           [&](const ClusterMap& map) { return apply_as_shown(map, held.map, options); }, messages));
-  const ClusterMap now = options.wait ? wait_until_moved(session, changed.epoch, messages) : *next;
+  const ClusterMap now = options.wait ? wait_until_moved(session, changed.epoch, messages,
+                                                         !options.change.sets_counts())
+                                      : *next;
   if (options.wait) {
     if (now.keyspace(name) == nullptr || changes_replicas(*next, now, name))
       return fail(ErrorKind::conflict, "another command has changed keyspace " + name +

@@ -54,6 +54,21 @@ bool only_lacks_hosts(const ClusterMap& map) {
          !begin_moves(map, living).next;
 }
 
+/// Returns true if every change has ended, and the only moves left to begin go to full disks.
+bool only_lacks_space(Session& session, const ClusterMap& map) {
+  if (map.moves_paused || moves_left(map).slots > 0 ||
+      std::ranges::any_of(map.placements, &Placement::target_n) ||
+      std::ranges::any_of(map.keyspaces,
+                          [](const Keyspace& each) { return each.pending.has_value(); }))
+    return false;
+  const auto found =
+      survey(session.client(), session.clock(), {.timeout = session.settings().timeout});
+  const FullMembers full = found ? full_members(*found) : FullMembers();
+  std::set<MemberNumber> members;
+  for (const MemberInfo& member : map.members) members.insert(member.number);
+  return !full.empty() && !begin_moves(map, members, full).next;
+}
+
 /// Returns what keeps the moves from going on, each after a semicolon.
 std::string obstacles_text(const ClusterMap& map, const std::optional<ClusterSurvey>& found) {
   std::string text;
@@ -93,7 +108,8 @@ std::string progress_text(Session& session, const ClusterMap& map, MoveProgress*
 
 }  // namespace
 
-ClusterMap wait_until_moved(Session& session, Epoch epoch, const Messages& messages) {
+ClusterMap wait_until_moved(Session& session, Epoch epoch, const Messages& messages,
+                            bool skips_full_disks) {
   // Where the member that goes is the only one that is asked, its last map says that it is gone.
   const auto look = [&session] {
     Result<HeldMap> held = held_map(session);
@@ -110,8 +126,13 @@ ClusterMap wait_until_moved(Session& session, Epoch epoch, const Messages& messa
           messages.say("all that can move has moved, but " + lack + ": kv-member add");
       return std::move(held->map);
     }
-    if (wait.is_due())
-      messages.say(held ? progress_text(session, held->map, &progress) : held.error().what);
+    if (!wait.is_due()) continue;
+    if (is_new && skips_full_disks && only_lacks_space(session, held->map)) {
+      messages.say(
+          "the change has ended, but members with a full disk lack their share of replicas");
+      return std::move(held->map);
+    }
+    messages.say(held ? progress_text(session, held->map, &progress) : held.error().what);
   }
 }
 

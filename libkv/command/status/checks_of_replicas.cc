@@ -30,7 +30,9 @@ Finding finding_for_change(const Inspection& in, const ClusterMap& map, const Pl
   std::vector<MemberNumber> down, full;
   for (const MemberSurvey* member : in.living()) {
     const MemberNumber number = member->member;
-    if (!holders.contains(number) && !fallbacks.contains(number)) continue;
+    const bool may_receive = placement.final_n() >= placement.n && placement.target_n != 0 &&
+                             map.member(number)->state == MemberState::active;
+    if (!holders.contains(number) && !fallbacks.contains(number) && !may_receive) continue;
     if (!member->node().answered || !member->repair().answered) down.push_back(number);
     if (holders.contains(number) && has_full_disk(in.survey, number) &&
         map.member(number)->state == MemberState::active)
@@ -51,6 +53,8 @@ Finding finding_for_change(const Inspection& in, const ClusterMap& map, const Pl
     finding.members = full;
     finding.severity = Severity::degraded;
     finding.is_trouble = true;
+  } else if (known_losses(in.survey).stops_requests) {
+    waits_for("the refills of a known loss", "kv-member accept-loss");
   } else if (map.moves_paused && (placement.target_n != 0 || moves_left(map).slots > 0)) {
     waits_for("the paused moves", "kv-member resume");
   } else if (placement.target_n != 0 && !shortage_text(map, placement).empty()) {
