@@ -98,7 +98,6 @@ void Replica::on_tick() {
   core_.partitions.doubt_is_overdue = now - doubt_began_ >= core_.settings.judgement_wait_max;
   gate_.on_time(now);
   if (gate_.waiting() > 0 && wanted_ > core_.epoch()) core_.signals.map_wanted(wanted_);
-  core_.partitions.hint_tally.retry_count();
   promotion_.on_time(now);
   hint_expiry_.on_time(purges_.old_enough());
   moved_.on_time(now);
@@ -115,6 +114,7 @@ void Replica::on_tick() {
   if (now >= next_retry_) {
     next_retry_ = now + limits::unreadable_retry_interval;
     core_.store.leaves.retry_unreadable();
+    core_.partitions.hint_tally.retry_count();
   }
   checks_.on_time(now);
   polls_.on_time(now);

@@ -171,7 +171,7 @@ void change_quorums(const QuorumSetting& r, const QuorumSetting& w, bool strict,
   keyspace->strict = strict;
   // The previous release cannot read pending quorums. Only an R that must wait is refused for that.
   const bool is_pending =
-      map->release >= 8 ? waits && (!pending.earlier.empty() || !has_hints) : pending.r.has_value();
+      pending.r || (map->release >= 8 && waits && (!pending.earlier.empty() || !has_hints));
   keyspace->pending = is_pending ? std::optional(std::move(pending)) : std::nullopt;
   if (is_pending && is_stronger) renew_rows(placement.id, map);
 }
@@ -222,7 +222,7 @@ void keep_gets_fresh(const ClusterMap& before, ClusterMap* next) {
       if (placement.n < was.n && !was.grows)
         earlier.lacking = static_cast<uint8_t>(
             placement.n - quorum_with_one_fewer(setting_at(earlier, was.n).number, was.n));
-      if (!promises || !was_met) continue;
+      if (!promises || !was_met || KV_PLANTED(lower_r_at_once)) continue;
       const auto needed = [&earlier](uint8_t n, bool grows) {
         return static_cast<uint8_t>(std::min<int>(earlier.lacking + 1 + grows, n));
       };
@@ -230,7 +230,9 @@ void keep_gets_fresh(const ClusterMap& before, ClusterMap* next) {
         keyspace.pending->r = keyspace.wanted_r();
         if (placement.target_n != 0) keyspace.target_r = needed(placement.final_n(), false);
       }
-      keyspace.r = std::max(keyspace.r, needed(placement.n, placement.grows));
+      // A drop removes the second slots first.
+      const bool is_doubled = placement.grows && placement.n >= was.n;
+      keyspace.r = std::max(keyspace.r, needed(placement.n, is_doubled));
     }
   }
 }

@@ -32,11 +32,12 @@ lose_node_directories() {
   assert_exit 2 kv-keyspace alter default --n 3
   assert_message 'N=3 needs as many members'
   mkdir "$KV_CLUSTER_DIR/new"
-  sed -e 's/member-1/new/g' -e 's/^member = 1/member = 9/' -e 's/^host = .*/host = "new"/' -e '/^seeds/d' \
+  sed -e 's/member-1/new/g' -e 's/^member = 1/member = 9/' -e 's/"h1"/"new"/' -e '/^seeds/d' \
     "$(kv-cluster dir 1)/kv.toml" >new.toml
   in_background kv-gossip --config new.toml >gossip.log 2>&1
   await 60 test -S "$KV_CLUSTER_DIR/new/gossip"
-  kv-member plan add "9=ipc://$KV_CLUSTER_DIR/new/gossip" | grep 'N of keyspace default, flags rises from 1 to 2'
+  kv-member plan add "9=ipc://$KV_CLUSTER_DIR/new/gossip" | tee plan
+  grep 'N of keyspace default, flags rises from 1 to 2' plan
   kv-cluster add
   await_puts 300
   kv-cluster add
@@ -135,8 +136,8 @@ lose_node_directories() {
 
 @test "a lowering drops the replicas of a full disk, and is refused if one would have to stay" {
   start_cluster 3 --partitions 8
+  for member in 1 2; do use_small_disk "$member" 200m; done
   fill_disk() {
-    use_small_disk "$1" 200m
     local pid
     read -r pid _ <"$KV_CLUSTER_DIR/member-$1/kv-node.pid"
     cat /dev/zero >"/proc/$pid/root$(data "$1")/node/other" || true

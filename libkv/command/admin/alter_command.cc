@@ -102,7 +102,7 @@ Result<ExitCode> alter_keyspace(Session& session, const AlterOptions& options,
           session, held, name, options.change,
           [&](const ClusterMap& map) { return apply_as_shown(map, held.map, options); }, messages));
   const ClusterMap now = options.wait ? wait_until_moved(session, changed.epoch, messages,
-                                                         !options.change.sets_counts())
+                                                         /*skips_full_disks=*/true)
                                       : *next;
   if (options.wait) {
     if (now.keyspace(name) == nullptr || changes_replicas(*next, now, name))

@@ -8,6 +8,7 @@
 #include "libkv/command/admin/move_time.h"
 #include "libkv/command/status/findings.h"
 #include "libkv/command/status/remedies.h"
+#include "libkv/ring/lower_copies.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
 #include "libkv/ring/ring_report.h"
@@ -61,6 +62,11 @@ bool only_lacks_space(Session& session, const ClusterMap& map) {
       std::ranges::any_of(map.keyspaces,
                           [](const Keyspace& each) { return each.pending.has_value(); }))
     return false;
+  for (const Placement& placement : without_unused_placements(map).placements)
+    for (const PartitionRow& row : placement.table)
+      for (const Slot& slot : row.slots)
+        if (!placement.counts.empty() && exceeds_count(map, row, slot, placement.counts))
+          return false;
   const auto found =
       survey(session.client(), session.clock(), {.timeout = session.settings().timeout});
   const FullMembers full = found ? full_members(*found) : FullMembers();

@@ -38,6 +38,10 @@ Finding finding_for_change(const Inspection& in, const ClusterMap& map, const Pl
         map.member(number)->state == MemberState::active)
       full.push_back(number);
   }
+  const KnownLosses losses = known_losses(in.survey);
+  const bool has_loss =
+      losses.stops_requests &&
+      std::ranges::contains(losses.partitions(), placement.id, &PartitionKey::placement);
   Finding finding{
       .evidence = std::move(evidence), .severity = Severity::notice, .is_trouble = false};
   const auto waits_for = [&finding](const std::string& obstacle, std::string cure) {
@@ -53,7 +57,7 @@ Finding finding_for_change(const Inspection& in, const ClusterMap& map, const Pl
     finding.members = full;
     finding.severity = Severity::degraded;
     finding.is_trouble = true;
-  } else if (known_losses(in.survey).stops_requests) {
+  } else if (has_loss) {
     waits_for("the refills of a known loss", "kv-member accept-loss");
   } else if (map.moves_paused && (placement.target_n != 0 || moves_left(map).slots > 0)) {
     waits_for("the paused moves", "kv-member resume");

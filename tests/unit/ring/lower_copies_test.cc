@@ -139,10 +139,14 @@ void expect_quorums_to_meet(ClusterMap map, uint64_t seed,
   WrittenSets sets;
   for (int changes = 10; changes > 0; --changes) {
     ASSERT_NO_FATAL_FAILURE(sets.look(map));
-    map = altered(map, draw(random));
+    const KeyspaceChange change = draw(random);
+    map = altered(map, change);
+    const QuorumSetting r = map.keyspace("default")->wanted_r();
+    ASSERT_EQ(r.number, change.r.value_or(r.number));
     for (uint64_t steps = changes == 1 ? 1000 : random.below(10); steps > 0; --steps) {
       ASSERT_NO_FATAL_FAILURE(sets.look(map));
       ASSERT_EQ(decode_map(encode_map(map)).value(), map);
+      ASSERT_EQ(+map.keyspace("default")->wanted_r().number, +r.number) << map.reason;
       if (!advance_moves(&map)) break;
     }
   }
