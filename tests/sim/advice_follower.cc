@@ -22,7 +22,7 @@ constexpr Duration kAdviceLimit = 240s;
 constexpr unsigned kRefusalsMax = 4;
 constexpr Duration kPauseAfterRefusal = 3s;
 constexpr const char* kNobodyAnswers = "no coordinator answered";
-const std::string kAlternative = ", or, if ";
+constexpr std::string_view kAlternative = ", or, if ";
 constexpr const char* kNotUnderstood = "the operator does not understand it";
 
 bool mentions(const std::string& text, std::string_view part) {
@@ -155,7 +155,8 @@ std::string AdviceFollower::read_advice() {
 AdviceFollower::Refusal AdviceFollower::follow(const std::string& advice) {
   const std::string step = advice.substr(0, advice.find(kAlternative));
   const std::string condition = condition_against(step);
-  const size_t at = condition.empty() ? std::string::npos : advice.find(kAlternative + condition);
+  const size_t at =
+      condition.empty() ? std::string::npos : advice.find(std::string(kAlternative) + condition);
   if (at == std::string::npos) return take(step);
   return follow(advice.substr(advice.find(", ", at + kAlternative.size()) + 2));
 }
