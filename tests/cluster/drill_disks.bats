@@ -140,9 +140,9 @@ END
   fill_keyspaces
   for member in 4 5; do kv-cluster kill "$member" && kv-cluster wipe "$member"; done
   for member in 4 5; do kv-cluster start "$member"; done
-  assert_named 3 'a write quorum has lost data in partitions? .* of keyspace cp, strict'
-  await 30 assert_exit 0 kv-dump --timeout 2s
-  assert_message ' 30 keys'
+  assert_named 3 'a write quorum has lost data in partitions? .* of keyspace cp, default, strict'
+  await 30 assert_holds default 30 value
+  assert_exit 3 kv-dump --timeout 2s
   assert_exit 3 kv-dump --timeout 1s --keyspace strict
   follow_advice 'kv-member accept-loss'
   assert_nothing_is_lost
@@ -156,7 +156,7 @@ END
   kv-cluster wipe 4
   kv-cluster start 4
   await 40 status_says 'member 5 is away, so member 4 cannot finish refilling'
-  await 20 status_says 'cure: .* kv-member dead 5'
+  await 20 status_says 'cure: .*recipe "A member is down"'
   await_reason 1 'member 5 is away, so member 4 cannot finish refilling' kv-wait --settled --timeout 3s
   follow_advice 'kv-cluster start 5'
   assert_nothing_is_lost
