@@ -114,7 +114,8 @@ load members
   assert_message 'partitions of keyspace default, solo:'
   assert_equal "$(kv-member --json | jq -r '.[2].state')" active
   kv-member dead 3 --yes --last-copies --timeout 60s
-  assert_equal "$(kv-member --json | jq -r '.[2].state')" dead
+  # A dead member leaves the list as soon as its replicas are rebuilt.
+  assert_equal "$(kv-member --json | jq -c 'map(select(.state != "dead").member)')" '[1,2,4]'
 }
 
 @test "a member that is wiped under load gets every key again" {

@@ -336,7 +336,7 @@ lose_one_of_two_holders() {
   kv-cluster up 3 --partitions 4
   assert_exit 3 kv-get --timeout 1s k001
   assert_fails kv-put --timeout 1s --if-absent k001 other
-  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp: '
+  await 60 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace cp, default: '
   kv-member accept-loss --yes
   assert_gets cp 20 value
   kv-wait --settled
@@ -517,7 +517,7 @@ lose_one_of_two_holders() {
     rm -r "$(data "$member")/node"
   done
   for member in 1 2 3; do kv-cluster start "$member"; done
-  await 30 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace orders: '
+  await 30 has_trouble 'a write quorum has lost data in partitions 0, 1, 2, 3 of keyspace default, orders: '
   assert_exit 1 kv-wait --settled --timeout 5s
   assert_exit 3 kv-dump --timeout 1s --keyspace orders
   kv-member accept-loss --yes
