@@ -27,7 +27,6 @@ Result<std::unique_ptr<Replica>> Replica::open(Environment& environment, Engine&
   KV_ASSIGN(core.partitions.rounds, Rounds::load(engine, &unread));
   KV_ASSIGN(core.partitions.refilling, Refilling::load(engine, &unread));
   KV_ASSIGN(core.partitions.owed, Owed::load(engine, start_number, &unread));
-  // Before the first write, so that the count and the writes' changes add up.
   core.partitions.hint_tally.begin(
       engine, core.store.tasks,
       [self = replica.get()](const Status& counted, const UnreadableHints& unreadable) {

@@ -11,15 +11,20 @@
 namespace kv {
 
 void HintTally::begin(Engine& engine, LaneTasks& tasks, Counted counted) {
-  count_in(engine.snapshot(), engine, tasks, std::move(counted));
+  engine_ = &engine;
+  tasks_ = &tasks;
+  on_counted_ = std::move(counted);
+  count_again();
 }
 
 void HintTally::retry_count() {
-  if (const auto retry = std::exchange(retry_, nullptr)) retry();
+  if (needs_retry_) count_again();
 }
 
-void HintTally::count_in(const std::shared_ptr<const EngineSnapshot>& start, Engine& engine,
-                         LaneTasks& tasks, Counted counted) {
+void HintTally::count_again() {
+  counted_ = failed_ = needs_retry_ = false;
+  count_ = bytes_ = 0;
+  by_partition_.clear();
   struct Found {
     int64_t count = 0, bytes = 0;
     std::map<PartitionKey, int64_t> by_partition;
@@ -28,7 +33,7 @@ void HintTally::count_in(const std::shared_ptr<const EngineSnapshot>& start, Eng
   auto found = std::make_shared<Found>();
   RangeWalk walk;
   walk.range = space_range(Space::hint);
-  walk.snapshot = start;
+  walk.snapshot = engine_->snapshot();
   walk.slice_keys = thresholds.walk_slice_keys;
   walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
     const auto partition = partition_of_key(key);
@@ -41,12 +46,12 @@ void HintTally::count_in(const std::shared_ptr<const EngineSnapshot>& start, Eng
   walk.damaged = [found](const Error& error, const auto&) {
     found->unreadable.blocks.push_back(error);
   };
-  walk.paused = [this, found, start, &engine, &tasks, counted = std::move(counted)](
-                    bool ended, const Status& status) {
+  walk.paused = [this, found, number = ++walks_](bool ended, const Status& status) {
+    if (number != walks_) return false;
     if (!ended) return true;
     if (!status && status.error().kind != ErrorKind::corrupt) {
-      retry_ = [this, start, &engine, &tasks, counted] { count_in(start, engine, tasks, counted); };
-      counted(status, {});
+      needs_retry_ = true;
+      on_counted_(status, {});
       return true;
     }
     // What could not be read stays uncounted: its partitions may hold hints, as far as is known.
@@ -55,10 +60,10 @@ void HintTally::count_in(const std::shared_ptr<const EngineSnapshot>& start, Eng
     count_ += found->count;
     bytes_ += found->bytes;
     for (const auto& [partition, count] : found->by_partition) by_partition_[partition] += count;
-    counted(status, found->unreadable);
+    on_counted_(status, found->unreadable);
     return true;
   };
-  begin_walk(engine, tasks, std::move(walk));
+  begin_walk(*engine_, *tasks_, std::move(walk));
 }
 
 void HintTally::changed(const PartitionKey& partition, size_t before, size_t after) {
@@ -95,7 +100,12 @@ bool HintTally::note_unreadable(const PartitionKey& partition, BytesView key) {
 
 bool HintTally::note_damage(const std::string& what) {
   if (damage_.size() >= limits::unreadable_hints_max) return false;
-  return damage_.insert(what).second;
+  if (!damage_.insert(what).second) return false;
+  // The block may hold undecodable hints, too. The next listing notes those that are left.
+  unreadable_.clear();
+  unreadable_by_partition_.clear();
+  count_again();
+  return true;
 }
 
 bool HintTally::may_deliver(const PartitionKey& partition) const {

@@ -1,9 +1,10 @@
 // How many hints there are and how many bytes they take, by partition: for the budget, and to know
 // where a read or a new owner must look for hints at all.
 //
-// Counted at the start by a walk beside the writes, which add their changes: the sum is exact, as
-// with leaves.h. Until the walk is over a partition *may* hold hints and the budget counts what is
-// known so far. Lives on the loop's thread.
+// A walk over a snapshot counts them beside the writes, which add their changes, so the sum is
+// exact, as with leaves.h. It runs at the start, and whenever another block turns out damaged,
+// because nobody can deliver the hints in such a block. Until the walk is over, a partition *may*
+// hold hints, and the budget counts what is known so far. Lives on the loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +27,7 @@ class HintTally {
  public:
   /// Gets the status of each walk, and what it could not read.
   using Counted = std::function<void(const Status&, const UnreadableHints&)>;
-  /// REQUIRES: called before the first write.
+  /// Starts the first count. `engine` and `tasks` must outlive the tally.
   void begin(Engine& engine, LaneTasks& tasks, Counted counted);
   /// Repeats the walk if it has failed, and not because of damage.
   void retry_count();
@@ -44,7 +45,7 @@ class HintTally {
   /// deliver it. False: that was known, or there are too many to know.
   bool note_unreadable(const PartitionKey& partition, BytesView key);
 
-  /// The same for a block, told apart by `what`.
+  /// The same for a block, told apart by `what`. A new one starts another count.
   bool note_damage(const std::string& what);
 
   /// No hint that has values expires before this time. It is 1970 until a walk has found it.
@@ -67,10 +68,13 @@ class HintTally {
   std::vector<PartitionKey> partitions() const;
 
  private:
-  void count_in(const std::shared_ptr<const EngineSnapshot>& start, Engine& engine,
-                LaneTasks& tasks, Counted counted);
+  void count_again();
 
-  std::function<void()> retry_;
+  Engine* engine_ = nullptr;
+  LaneTasks* tasks_ = nullptr;
+  Counted on_counted_;
+  uint64_t walks_ = 0;  // Only the result of the latest walk counts.
+  bool needs_retry_ = false;
   bool counted_ = false;
   bool failed_ = false;
   uint64_t version_ = 1;

@@ -274,6 +274,18 @@ TEST_F(HintTest, ADamagedBlockKeepsNoOtherFromItsOwner) {
   EXPECT_EQ(replica->counters().owed, owed) << "once a block";
 }
 
+TEST_F(HintTest, HintsInADamagedBlockDoNotHoldBackTheRepairsThatReplaceThem) {
+  open(4);
+  merge("k", foreign(1, 1, "x"), {2});
+  engine->damaged = {hint_key("k")};
+  list();
+  run();
+  replica->on_tick();
+  EXPECT_EQ(replica->counters().hints, 0u);
+  replica->on({1}, msg::OwedList{});
+  EXPECT_EQ(answers.last<msg::OwedTold>().owed.size(), 4u * 3u);
+}
+
 TEST_F(HintTest, WhatIsOwedForAnUnreadableHintIsListedOnceTheOthersAreDelivered) {
   open(4);
   merge("k", foreign(1, 1, "x"), {2});
