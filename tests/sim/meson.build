@@ -132,6 +132,10 @@ runs += [['refills-without-repair', 11, 6, 40, 10, ['--world', 'mishaps', '--onl
 runs += [['late-spare', 39, 1, 1, 10, ['--world', 'mishaps', '--only', 'wipe,disk_stays_full']]]
 # N falls while a wiped replica has not returned to rounds.
 runs += [['lowering-after-refill', 973170978, 1, 1, 30, ['--world', 'relocated_backups']]]
+# A block of hints is damaged after they were counted.
+runs += [['damaged-hints', 433, 1, 1, 1, ['--world', 'interruptions']]]
+# A wiped member leaves, and its disk is too full for the verdict on its start.
+runs += [['full-before-verdict', 519, 1, 1, 1, ['--world', 'interruptions']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

@@ -185,10 +185,12 @@ std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber membe
     if (other.state != MemberState::dead && has_full_disk(survey, other.number))
       other.state = MemberState::leaving;
   if (info->state == MemberState::leaving) {
-    // A consent to its loss takes effect only at the end of its refill.
+    // It hands nothing over before it has stored the verdict on its start. A consent to its loss
+    // takes effect only at the end of its refill. Both need free space.
     const KnownLosses losses = known_losses(survey);
     const auto is_own = [member](const Copy& copy) { return std::get<0>(copy) == member; };
-    if (losses.stops_requests && std::ranges::any_of(losses.lacking, is_own))
+    if (surveyed(survey, member).node().start_judged == false ||
+        (losses.stops_requests && std::ranges::any_of(losses.lacking, is_own)))
       return std::format("stop member {} for good, and follow {}", member,
                          recipe("Replace a dead machine"));
     if (count_missing_hosts(*map) > 0 || !lacks_relief(*map, member, full_members(survey)))
