@@ -286,11 +286,14 @@ until its refill has ended, or if its member is dead. Until an admin runs *kv-me
 - Sloppy requests use the data that is left, and scans print a warning.
 - *kv-status*(1) names the partition and its keyspaces.
 
-A sloppy keyspace has a known loss if the lost replicas are both a write quorum and a majority, and at least one of them has lost its
-data and is not merely dead. With _local-quorum_, they must be a majority in one data centre, and at least two. With W = 1, the
+A sloppy keyspace has a known loss if the lost replicas are both a write quorum and a majority.
+With _local-quorum_, they must be a majority in one data centre, and at least two. With W = 1, the
 replacement of one disk is therefore not a known loss. As long as one replica is intact, requests and refills continue, but the cluster
 map records the loss. *kv-status*(1) then reports _data-lost_, the cluster does not settle, and no dump or backup of that keyspace is
 complete (exit 3). That lasts until you run *kv-member accept-loss*, or empty or drop the keyspace.
+
+If several dead members alone make up such a loss, in a keyspace of any kind with a W above 1, *kv-member dead* says so in its plan, and
+records the loss in the same way. The replicas are then rebuilt from those that are left, and requests may return old values.
 
 If no replica can read the keys of a damaged block, requests for them fail until *kv-member accept-loss* gives them up.
 
@@ -321,9 +324,8 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 - A backup cannot tell that a fallback has lost hints with its disk.
 - A _local-quorum_ put is only as durable as the majority that acknowledged it. If a data centre's majority then grew, because a
   move was cancelled or ended beside a full disk, kv judges losses by the larger one before repair has spread that put.
-- Acknowledged writes may be missing after *kv-member accept-loss*, *kv-member vouch*, or a *kv-recover*(1) whose plan lists
-  losses. The same is true once a write quorum is declared dead: the plan of *kv-member dead* names the keyspaces, and agreeing
-  to it accepts that loss. Accepting covers only the loss that was shown.
+- Acknowledged writes may be missing after *kv-member accept-loss*, *dead --last-copies* or *vouch*, or after a *kv-recover*(1) whose
+  plan lists losses. Accepting covers only the loss that was shown.
 
 ## Clones and dead members
 

@@ -53,7 +53,7 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	requests with R = 1 or W = 1.
 
 	Data that only this member had is lost, such as puts with W = 1, and the plan warns if W replicas of a partition would be dead.
-	Until they are rebuilt, the loss of another disk may need *accept-loss*. The change is refused if the member is alive, even if
+	Such a loss needs *accept-loss*. Until the replicas are rebuilt, the loss of another disk may need it, too. The change is refused if the member is alive, even if
 	only this command can reach it, or if the voters would lose their majority.
 
 *standby* _MEMBERS_, *active* _MEMBERS_
@@ -124,7 +124,7 @@ These two actions override a safety check, so they print the risk and ask first.
 *--last-copies*
 	With *dead*, give up keys that may have no other replica, as *accept-loss* does. This is required if a keyspace has N = 1, or
 	the other replica is refilling or does not count for cp keys yet. The plan, or the refusal without this option, names all
-	affected keyspaces.
+	affected keyspaces. The option also accepts the loss of a write quorum that this death causes.
 
 *--weight* _W_
 	With *add* and *replace*, override the weight in the new member's kv.toml.

@@ -3,7 +3,8 @@
 // here, because two of them that disagree can wait for each other for ever. Pure.
 //
 // A *known loss* lasts until an admin accepts it. In a cp or strict keyspace, it keeps the refills
-// from ending. In a sloppy keyspace they end, but first record it in Placement::losses.
+// from ending. In a sloppy keyspace they end, but first record it in Placement::losses. A loss that
+// only dead members cause is recorded there when they are declared dead, in any keyspace.
 #pragma once
 
 #include <functional>

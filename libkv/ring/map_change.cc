@@ -482,14 +482,21 @@ ClusterMap with_rows_renewed(const ClusterMap& map, const std::set<PartitionKey>
   return next;
 }
 
+void record_losses(const std::set<PartitionKey>& partitions, const std::set<KeyspaceId>& keyspaces,
+                   ClusterMap* next) {
+  for (const PartitionKey& key : partitions) {
+    row_of(next, key).changed = next->epoch;
+    std::ranges::find(next->placements, key.placement, &Placement::id)->losses[key.partition] =
+        next->epoch;
+  }
+  for (Keyspace& keyspace : next->keyspaces) keyspace.has_loss |= keyspaces.contains(keyspace.id);
+}
+
 ClusterMap with_losses(const ClusterMap& map, const std::set<PartitionKey>& partitions,
                        const std::set<KeyspaceId>& keyspaces) {
-  ClusterMap next = with_rows_renewed(map, partitions);
-  next.reason = "a loss is recorded in " + std::to_string(partitions.size()) + " partitions";
-  for (const PartitionKey& key : partitions)
-    std::ranges::find(next.placements, key.placement, &Placement::id)->losses[key.partition] =
-        next.epoch;
-  for (Keyspace& keyspace : next.keyspaces) keyspace.has_loss |= keyspaces.contains(keyspace.id);
+  ClusterMap next = successor_of(
+      map, "a loss is recorded in " + std::to_string(partitions.size()) + " partitions");
+  record_losses(partitions, keyspaces, &next);
   return next;
 }
 

@@ -133,6 +133,9 @@ ClusterMap with_rows_renewed(const ClusterMap& map, const std::set<PartitionKey>
 /// reads them by an older map. REQUIRES: there are such partitions.
 ClusterMap with_losses(const ClusterMap& map, const std::set<PartitionKey>& partitions,
                        const std::set<KeyspaceId>& keyspaces);
+/// The same as part of another change, whose map is `next`.
+void record_losses(const std::set<PartitionKey>& partitions, const std::set<KeyspaceId>& keyspaces,
+                   ClusterMap* next);
 /// Removes the losses of these partitions that were recorded up to the given epochs.
 ClusterMap without_losses(const ClusterMap& map, const std::map<PartitionKey, Epoch>& accepted);
 

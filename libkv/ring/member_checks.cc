@@ -75,6 +75,21 @@ std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member) 
   return partitions;
 }
 
+Result<ClusterMap> with_death_and_losses(const ClusterMap& map, MemberNumber member) {
+  KV_ASSIGN(ClusterMap next, with_state(map, member, MemberState::dead));
+  if (map.release < 8 || map.is_dead(member)) return next;
+  std::set<PartitionKey> partitions;
+  std::set<KeyspaceId> keyspaces;
+  for (const PartitionKey& key : puts_at_risk(map, member))
+    for (const Keyspace* keyspace :
+         keyspaces_with_loss(map, key.placement, intact_without(map, key, member))) {
+      partitions.insert(key);
+      keyspaces.insert(keyspace->id);
+    }
+  record_losses(partitions, keyspaces, &next);
+  return next;
+}
+
 Status check_as_planned(const ClusterMap& map, MemberNumber member, const DeadPlan& plan) {
   if (KV_PLANTED(check_before_the_question)) return {};
   KV_TRY(check_given_up(map, member, last_copies_at(map, member), plan.given_up));

@@ -29,6 +29,10 @@ Status check_given_up(const ClusterMap& map, MemberNumber member, std::set<Parti
 /// that risk with every dead member.
 std::set<PartitionKey> puts_at_risk(const ClusterMap& map, MemberNumber member);
 
+/// Declares the member dead. Where that puts writes at risk and is a known loss, the map records
+/// it, so that the cluster is not healthy until an admin accepts it. Errors: as of with_state().
+Result<ClusterMap> with_death_and_losses(const ClusterMap& map, MemberNumber member);
+
 /// The losses that an admin was shown, and has agreed to, before a member is declared dead.
 struct DeadPlan {
   std::set<PartitionKey> given_up;  ///< With --last-copies.

@@ -89,6 +89,32 @@ lose_node_directories() {
   kv-backup --quiet backups
 }
 
+@test "a write quorum of dead members is a known loss in each kind of keyspace" {
+  start_cluster 5 --partitions 8 --encrypted
+  kv-keyspace create flags --kind cp
+  kv-access add app --role write --timeout 30s >app.toml
+  as_app() { KV_CONFIG=$PWD/app.toml env -u KV_KEY_FILE "$@"; }
+  for keyspace in default flags; do pairs 60 value | as_app kv-put --tsv --keyspace "$keyspace"; done
+  kv-wait --settled --timeout 60s
+  kv-member pause --yes
+  kv-cluster kill 4
+  kv-cluster kill 5
+  await 30 kv-member dead 4 --yes
+  await 30 assert_exit 0 kv-member dead 5 --yes
+  grep 'not healthy until kv-member accept-loss' out
+  kv-member resume --yes
+  await 60 status_is '[.findings[].code] == ["data-lost"] and .verdict.next == "kv-member accept-loss"'
+  for keyspace in default flags; do assert_exit 3 as_app kv-dump --keyspace "$keyspace"; done
+
+  kv-member accept-loss --yes
+  kv-wait --settled --timeout 60s
+  assert_exit 0 kv-status --check
+  for keyspace in default flags; do
+    assert_gets "$keyspace" 60 value
+    assert_exit 0 as_app kv-dump --keyspace "$keyspace"
+  done
+}
+
 @test "with W = 1, replacing one disk is no known loss" {
   start_cluster 3 --partitions 8
   kv-keyspace alter default --w 1

@@ -13,6 +13,7 @@
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/text_table.h"
 #include "libkv/ring/map_change.h"
+#include "libkv/ring/member_checks.h"
 
 namespace kv {
 
@@ -285,7 +286,8 @@ Result<ClusterMap> apply(const MemberChange& change, const ClusterMap& map) {
     case Action::weight:
       return with_weight(map, change.member, change.weight);
     case Action::dead:
-      return with_state(map, change.member, MemberState::dead);
+      return change.accepts_loss ? with_state(map, change.member, MemberState::dead)
+                                 : with_death_and_losses(map, change.member);
     case Action::standby:
       return with_states(change, MemberState::standby, " stand by", map);
     case Action::active:

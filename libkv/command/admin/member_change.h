@@ -54,6 +54,7 @@ struct MemberChange {
   Labels labels;                   ///< Empty ones stay as they are.
   std::vector<MemberNumber> also;  ///< The change applies to these, too.
   std::string of_dc;               ///< If set, list_members_of_dc() names the members.
+  bool accepts_loss = false;       ///< dead: the map is to record no loss.
 
   std::vector<MemberNumber> members() const;
 };

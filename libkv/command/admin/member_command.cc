@@ -1,6 +1,7 @@
 #include "libkv/command/admin/member_command.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "libkv/command/admin/admin_word.h"
@@ -40,6 +41,12 @@ size_t staying(const ClusterMap& map) {
       }));
 }
 
+bool has_new_loss(const ClusterMap& next) {
+  return std::ranges::any_of(next.placements, [&next](const Placement& placement) {
+    return std::ranges::contains(placement.losses | std::views::values, next.epoch);
+  });
+}
+
 class MemberCommand {
  public:
   MemberCommand(Session& session, const MemberOptions& options, const Messages& messages)
@@ -72,6 +79,7 @@ class MemberCommand {
     if (wanted.action == MemberChange::Action::undo)
       for (const MemberNumber member : wanted.members()) KV_TRY(check_leaves(member, held.map));
     const bool gives_up = wanted.action == MemberChange::Action::dead;
+    wanted.accepts_loss = options_.last_copies;
     ClusterSurvey planned_on;
     if (gives_up && options_.last_copies) {
       KV_ASSIGN(planned_on, survey(session_.client(), session_.clock(),
@@ -90,6 +98,8 @@ class MemberCommand {
       plan["warnings"].append("other members are dead, too: the latest puts in " +
                               keyspaces_in(held.map, dead_plan_.at_risk) +
                               " may be stored only on dead members, and are then lost");
+    if (has_new_loss(next))
+      plan["warnings"].append("the cluster is then not healthy until kv-member accept-loss");
     if (!dead_plan_.given_up.empty())
       plan["warnings"].append("keys may be lost in " +
                               partitions_of_keyspaces(held.map, dead_plan_.given_up));

@@ -66,7 +66,7 @@ void add_loss_in_row(const ClusterMap& map, const PartitionKey& key, const Fault
       losses->lacking.emplace(member, key.placement, key.partition);
   };
   if (losses->blocks.contains(key)) needs_consent(holders);
-  // A loss that only dead members caused was shown when they were declared dead.
+  // A loss that only dead members caused was recorded when they were declared dead.
   if (std::ranges::none_of(holders, refills)) return;
   const IntactReplicas intact(map, key, std::not_fn(refills));
   // An outdated copy is dropped only beside an undamaged one, and a damaged copy is repaired only

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/ring/intact_replicas.h"
 #include "tests/unit/ring/moving_maps.h"
 
 namespace kv {
@@ -37,6 +38,19 @@ TEST(MemberChecksTest, TheSecondOfTwoAdminsIsShownThePutsThatBothMembersMayHoldA
   EXPECT_TRUE(last_copies_at(replaced, second).empty());
   EXPECT_FALSE(check_as_planned(replaced, second, plan_for(seen, second)));
   EXPECT_TRUE(check_as_planned(replaced, second, plan_for(replaced, second)));
+}
+
+TEST(MemberChecksTest, TheDeathThatCompletesAWriteQuorumIsRecordedAsALoss) {
+  ClusterMap map = map_with(5, {.n = 3, .w = 2});
+  map.release = 8;
+  const ClusterMap one = *with_death_and_losses(map, owner(map, 0));
+  EXPECT_FALSE(one.keyspaces[0].has_loss);
+
+  const ClusterMap two = *with_death_and_losses(one, owner(map, 1));
+  EXPECT_TRUE(two.keyspaces[0].has_loss);
+  for (PartitionId id = 0; id < two.partitions(); ++id)
+    EXPECT_EQ(two.placements[0].losses.contains(id),
+              living_holders(two, two.placements[0].table[id]).size() == 1);
 }
 
 TEST(MemberChecksTest, ACopyThatIsStillToBeMadeSavesNoPut) {

@@ -89,6 +89,10 @@ struct Cluster {
     for (std::string word; stream >> word;) words.push_back(word);
     if (words[0] == "kv-keyspace") return alter(words[2], words[3], words[4]);
     if (words[0] != "kv-member") return fail(ErrorKind::invalid, "not a command");
+    if (words[1] == "accept-loss") {
+      map = without_losses(map, known_losses(survey()).recorded);
+      return {};
+    }
     const bool gives_up_copies = std::erase(words, "--last-copies") > 0;
     words.erase(words.begin());
     if (words.size() == 1) words.push_back(std::to_string(next_number) + "=ipc:///new");
