@@ -185,11 +185,12 @@ std::string remedy_for_full_disk(const ClusterSurvey& survey, MemberNumber membe
     if (other.state != MemberState::dead && has_full_disk(survey, other.number))
       other.state = MemberState::leaving;
   if (info->state == MemberState::leaving) {
-    // It hands nothing over before it has stored the verdict on its start. A consent to its loss
-    // takes effect only at the end of its refill. Both need free space.
+    // It cannot hand over replicas before it has stored the verdict on its start, or has repaired
+    // their damage. A consent to its loss takes effect only after its refill. All this needs space.
     const KnownLosses losses = known_losses(survey);
     const auto is_own = [member](const Copy& copy) { return std::get<0>(copy) == member; };
-    if (surveyed(survey, member).node().start_judged == false ||
+    const NodeReport& node = surveyed(survey, member).node();
+    if (node.start_judged == false || node.trees_unreadable > 0U ||
         (losses.stops_requests && std::ranges::any_of(losses.lacking, is_own)))
       return std::format("stop member {} for good, and follow {}", member,
                          recipe("Replace a dead machine"));
