@@ -39,11 +39,11 @@ SettingSources setting_sources(const ClientFlags& flags) {
   SettingSources sources{.file = flags.config,
                          .file_chooses_cluster = flags.config && !flags.is_service};
   auto add = [&](const char* name, const char* option, const std::optional<std::string>& text) {
-    if (text) sources.flags.push_back({name, option, *text});
+    if (text) sources.flags.push_back({name, flags.prefix + std::string(option), *text});
   };
-  add("client.endpoint", "--endpoint", flags.endpoint);
-  add("client.keyspace", "--keyspace", flags.keyspace);
-  add("client.timeout", "--timeout", flags.timeout);
+  add("client.endpoint", "endpoint", flags.endpoint);
+  add("client.keyspace", "keyspace", flags.keyspace);
+  add("client.timeout", "timeout", flags.timeout);
   return sources;
 }
 

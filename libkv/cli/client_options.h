@@ -22,6 +22,7 @@ struct ClientFlags {
   bool prefers_routing = false;  ///< Only the setting client.routing turns routing off.
   /// It is no command, so the environment also overrides the endpoints and the key in `config`.
   bool is_service = false;
+  const char* prefix = "--";  ///< Errors put it before the name of a flag.
 };
 
 /// --config, --endpoint, --timeout and, where a command works in a keyspace, --keyspace, to be put

@@ -65,7 +65,7 @@ MemoryFit fit_memory(const Settings& settings, const std::string& name,
                      const std::optional<MemoryLimit>& limit) {
   if (!limit) return {.bytes = settings.size(name)};
   MemoryFit fit;
-  std::string what = name + " is ";
+  bool counts_member = false;
   uint64_t needed = 0;
   if (name == "node.memory" || name == "coordinator.memory") {
     const MemberMemory member = divide_among_member(settings, *limit);
@@ -74,14 +74,16 @@ MemoryFit fit_memory(const Settings& settings, const std::string& name,
                  ? used_with(settings, "node.memory", member.node) +
                        used_with(settings, "coordinator.memory", member.coordinator) + kOthersBytes
                  : used_with(settings, name, fit.bytes);
-    if (limit->is_shared)
-      what = "node.memory, coordinator.memory and the other daemons together need ";
+    counts_member = limit->is_shared;
   } else {
     // A gateway's setting covers its connections. It needs about as much again for other things.
     fit.bytes = fitted(settings, name, limit->bytes / 3, kGatewayBytesMin);
     needed = used_with(settings, name, fit.bytes);
   }
-  if (what.ends_with(" is ") && needed != fit.bytes)
+  std::string what = counts_member
+                         ? "node.memory, coordinator.memory and the other daemons together need "
+                         : name + " is ";
+  if (!counts_member && needed != fit.bytes)
     what += size_text(fit.bytes) + ", and the whole daemon needs ";
   fit.is_lowered = fit.bytes < settings.size(name);
   if (needed > limit->bytes)

@@ -25,13 +25,10 @@ Result<ClientSettings> settings_of(const Db::Options& options) {
   ClientFlags flags{.config = options.config,
                     .endpoint = options.endpoint,
                     .keyspace = options.keyspace,
-                    .is_service = true};
+                    .is_service = true,
+                    .prefix = "Db::Options::"};
   if (options.timeout) flags.timeout = std::to_string(options.timeout->count()) + "ms";
-  Result<ClientSettings> settings = load_client_settings(flags);
-  // The message names a command's flag, and each option has the name of its flag.
-  if (!settings && settings.error().what.starts_with("--"))
-    settings.error().what.replace(0, 2, "Db::Options::");
-  return settings;
+  return load_client_settings(flags);
 }
 
 Result<ExpiryOptions> expiry_for(const Db::Ttl& ttl) {
