@@ -80,19 +80,28 @@ in one page, unless they are over 1,000 and over a given COUNT. Sets are listed 
 Each command, MULTI and script is atomic, and a connection's commands take effect in their order, as the clients of every
 gateway see them. The commands of a pipeline succeed or fail one by one.
 
-What exceeds the *LIMITS* of a transaction fails, and changes nothing, with these exceptions:
+A client may close its connection without waiting for the replies. All that the gateway has received is still carried out. Once the
+gateway has seen the close, later commands that name one of the written keys wait until then, and get TRYAGAIN after _client.timeout_.
+This does not hold at another gateway, or for keys that a script does not declare.
 
-- MGET, EXISTS, TOUCH, DEL and UNLINK are split into atomic parts.
-- In a database of _redis.caches_, so are an MSET and a MULTI, and the gateway logs _not\_atomic_. A MULTI stays whole if it
-  follows a WATCH, or has a command that needs several keys at once, such as RENAME or SUNION.
+MGET, EXISTS and TOUCH are atomic at any size. Beyond the *LIMITS* of a transaction, they read their keys in parts, and then check that
+those have not changed. If more keys keep changing than a transaction holds, they get TRYAGAIN after _client.timeout_.
+
+Anything else that exceeds these limits fails, and changes nothing, with these exceptions:
+
+- DEL and UNLINK are split into atomic parts.
+- In a database of _redis.caches_, MGET, EXISTS, TOUCH, MSET and MULTI are split, too. For the last two, the gateway logs
+  _not\_atomic_. A MULTI is not split if it follows a WATCH, or has a command that needs several keys at once, such as RENAME or SUNION.
 - In such a database, a script may delete more keys (*CACHES*).
 
-The parts run in order, and end at the first failure. _redis.always\_atomic_ refuses all these splits.
+The parts run in order, and end at the first failure. With _redis.always\_atomic_, nothing is split.
 
 _redis.atomic\_multi = false_ is faster, but splits those commands in every database, and keeps the order only for each key. A
-pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that stays whole, are still atomic.
+pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that is not split, are still atomic.
 
-A key or value that is too large undoes its script or MULTI. If a MULTI has only one key or is split, only that command fails.
+An empty key, or one of over 1,024 bytes, counts as missing, and a command that may create it gets LIMIT. That error, or a value that is
+too large, undoes the whole script or MULTI. If a MULTI has only one key or is split, a value that is too large fails only its command.
+
 A WATCH may miss a write that changes nothing. AUTH, HELLO, SELECT of
 another database, and the commands on whole databases are not allowed in a MULTI.
 
@@ -109,25 +118,30 @@ keyspace a default time to live. Each key expires within that time, although TTL
 Run FLUSHDB once, since older keys may expire earlier or later. Leave caches out of backups (*kv-backup --exclude*), because a
 restored cache lacks all later invalidations.
 
-A tag must outlive its entries. So a set or sorted set gets the whole time at each write, and a later expiry of its own counts as
-none. Any other key gets about fifteen sixteenths of the time when it is created, and no write extends that. Keep sessions,
-locks and version counters in another database.
+Frameworks list the entries of a tag in a set or sorted set, which must outlive them. So each write to a set or sorted set renews it for
+the keyspace's whole time to live. If a client sets a longer expiry on it, TTL returns -1. Any other key expires after about fifteen
+sixteenths of that time from its creation, and no write extends that. Keep sessions, locks and version counters in another database.
 
-In a cache, a script outside a MULTI may delete more keys than a transaction has. The keys that it only deletes are counted and
-deleted first, one by one. Its other changes then commit together, and the keys are deleted once more. Other
-clients can see these steps, and a failure among them is UNKNOWN; the tags then remain for a retry.
+In a cache, a script outside a MULTI may delete more keys than a transaction has. The gateway first counts and deletes,
+one by one, the keys that the script deletes without reading them. It then commits the script's other changes together, and deletes
+those keys once more, in case a client has written one meanwhile. Other clients can see these steps. If a step fails, the reply is
+UNKNOWN, and the tags remain, so that the application can flush them again.
 
 If the gateway dies after the commit, another one finishes the flush within about five seconds, or as soon as a command lists,
 counts or looks for the tag. For that, the cache holds keys that begin with the byte 0xFF and _kv-redis:flush:_.
 
 # SCRIPTS
 
-A script can call all commands that name their keys, and PING, ECHO, TIME, SCAN and KEYS. *The last two are not snapshots*: they
+A script can call all commands that name their keys, and PING, ECHO, TIME, SCAN and KEYS. *SCAN and KEYS are not snapshots*: they
 may miss a key that another client adds meanwhile. PUBLISH and SPUBLISH do nothing and return 0.
 
 A script runs again if its keys change meanwhile, and when it has found keys that it did not declare, which is slower. Only the
 last run takes effect. Values that it deletes or replaces unread do not count as read. If _pcall(redis.call, ...)_ needs one
 undeclared key too many, only that call fails.
+
+At one gateway, no two scripts get the same microsecond from TIME. If the clocks of the gateways agree, a script never gets an earlier
+time than a script whose writes it reads. A script that builds key names from TIME needs more round trips, and may wait a few
+milliseconds before it commits.
 
 The language is Lua 5.1, with the libraries of Redis 7.0. These differences are known:
 
@@ -136,12 +150,13 @@ The language is Lua 5.1, with the libraries of Redis 7.0. These differences are 
   Thousands of such strings that differ in only a few bytes also make a script slow.
 - The settings of _cjson_ and the seed of _math.random_ last for one run, and TIME stands still during it.
 
-A script that reaches one of its *LIMITS* is undone. One that raises an error keeps its earlier writes, as in Redis. Each gateway
-caches the newest 16 MiB of scripts for EVALSHA.
+A script that raises or returns an error keeps its earlier writes, as in Redis, and its error arrives unchanged. But a script is undone if
+it reaches one of its *LIMITS*, or if it fails after one of its calls has got an error that is listed under *ERRORS*. The reply is then
+that error. Each gateway caches the newest 16 MiB of scripts for EVALSHA.
 
 # ERRORS
 
-Besides Redis's usual errors, a client can get these:
+Besides Redis's usual errors, a client can get these. A script's own error may have the same code, without this meaning.
 
 *TRYAGAIN*
 	Nothing was stored, for example because no majority of the key's replicas answered. It is safe to retry.
@@ -151,8 +166,9 @@ Besides Redis's usual errors, a client can get these:
 
 *UNKNOWN*
 	The write may or may not have been stored, or a split command was stored in part. Read the key before you retry a command such
-	as INCR. Since the write could still take effect, the commands that were pipelined behind it fail. So do those that
-	arrive within a tenth of a second after them, or within a second in a flood. A pipeline that pauses for longer counts as a new one.
+	as INCR. The write could still take effect, so the commands that were pipelined behind it fail. The gateway cannot see where
+	a pipeline ends. It therefore also fails the commands that arrive in the next tenth of a second, or for up to a second if they
+	keep arriving.
 
 *NOPERM*
 	The gateway's client may not do this (*kv-access*(1)), or the keyspace is read-only.
@@ -171,7 +187,8 @@ Besides Redis's usual errors, a client can get these:
 	A MULTI uses another database than its WATCH.
 
 If a MULTI fails as a whole, EXEC repeats the error for each command, because phpredis would hide a single one. EXECABORT,
-CROSSSLOT and MISCONF are not repeated, nor are TRYAGAIN, NOPERM and OOM after WATCH.
+CROSSSLOT and MISCONF are not repeated. After WATCH, neither are TRYAGAIN, NOPERM and OOM, because the application then expects that
+EXEC may change nothing.
 
 After a WATCH has failed, the next EXEC replies EXECABORT if it uses one of those keys, was pipelined with the WATCH, or has
 watched another key. Any other transaction runs.
@@ -181,7 +198,7 @@ watched another key. Any other transaction runs.
 Without a majority, a command fails after _client.timeout_, which is 5 seconds by default. Even under overload it ends within 1.5
 times that. A write that is in doubt may take one more second, and a large value or a slow link gets the time that it needs. In a
 pipeline, the time may start only after the previous reply.
-Split commands and scans have it for each part.
+Split commands, large reads and scans have the timeout for each part. A command that waits for a closed connection has it again afterwards.
 
 Give the Redis library a socket timeout of at least twice _client.timeout_, so that it learns each outcome. go-redis, redis-py, ioredis and
 Lettuce can resend commands by themselves; turn that off where a write must not be repeated.
@@ -216,7 +233,7 @@ Lettuce can resend commands by themselves; turn that off where a write must not 
 :  a command or MULTI has 16 MiB, with 32 bytes more for each argument, a script's source 1 MiB, and a pattern 1,024 bytes
 :  _value\_bytes\_max_, times two, for the 16 MiB
 |  reply
-:  a reply has 32 MiB, and one more value
+:  a reply has 32 MiB and one more value, and a script's reply has 32 levels of nesting
 :  nothing
 |  cursor
 :  see *SCANS*
@@ -237,7 +254,7 @@ It also starts without the cluster or a keyspace, and then logs _database\_not\_
 for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most _client.timeout_ plus one second.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected.
-INFO shows counters, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists
+INFO shows this gateway's counters, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists
 the metrics.
 
 # OPTIONS

@@ -162,7 +162,7 @@ Both gateways also use _log\_level_, _value\_bytes\_max_, and the settings in _[
 	Whether clients may run Lua scripts. Most libraries for locks and rate limits need them.
 
 *redis.always\_atomic* = true or false; default *false*
-	Whether an MGET, DEL, MSET, MULTI or script that is too large for a transaction is refused, and never split. It overrides _redis.atomic\_multi_.
+	Whether no command, MULTI or script is ever split. If it is too large for a transaction, it is then refused, except for MGET, EXISTS and TOUCH. It overrides _redis.atomic\_multi_.
 	See ATOMICITY in *kv-redis*(8).
 
 *redis.atomic\_multi* = true or false; default *true*

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/gateway/redis/connection/closed_connections.h"
 #include "libkv/gateway/redis/connection/key_counts.h"
 #include "libkv/gateway/redis/execution/key_queues.h"
 #include "libkv/gateway/redis/execution/work_budget.h"
@@ -26,6 +27,7 @@ struct RedisCounters {
   uint64_t accepted = 0, rejected = 0;
   uint64_t dropped = 0;  ///< Connections that were closed for a protocol error or at a limit.
   uint64_t commands = 0, errors = 0;
+  Lookups lookups;
   uint64_t unavailable = 0, unknown = 0;  ///< Of the errors.
   uint64_t misconfigured = 0;             ///< Errors with the code MISCONF.
   std::string last_misconfigured;
@@ -52,6 +54,7 @@ struct SharedState {
       for (const auto& call : std::exchange(due, {})) call();
       queues.advance();
     } while (!due.empty());
+    for (const auto& wake : closed->take_woken()) wake();
   }
 
   const RedisSettings& settings;
@@ -71,6 +74,7 @@ struct SharedState {
   size_t writes_in_flight = 0;  ///< The operations of all connections that may write.
   /// Calls that advance() makes once.
   std::vector<std::function<void()>> due;
+  const std::shared_ptr<ClosedConnections> closed = std::make_shared<ClosedConnections>();
   RecentTexts scripts{16u << 20};
   KeyCountCache key_counts;
   RedisCounters counters;

@@ -5,9 +5,28 @@
 #include <set>
 #include <unordered_map>
 
-#include "libkv/base/limits.h"
-
 namespace kv::redis {
+
+namespace {
+
+/// Returns false for a write that leaves a missing key as it is, such as DEL, HDEL or EXPIRE.
+bool may_create_key(const KeyCommand& command, const Arguments& arguments) {
+  if (command.spread != KeySpread::one) return !deletes(command);
+  Random random(0);
+  KeyState missing{.random = &random};  // No value fits into it.
+  return command.run(missing, arguments).is_error() || missing.exists();
+}
+
+std::optional<Reply> check_key(const KeyCommand& command, const Arguments& arguments,
+                               BytesView key) {
+  if (is_possible_key(key) || !command.writes || !may_create_key(command, arguments))
+    return std::nullopt;
+  return limit_error(Limit::key_bytes,
+                     "a key must have 1 to " + std::to_string(limits::key_bytes_max) +
+                         " bytes, and this one has " + std::to_string(key.size()));
+}
+
+}  // namespace
 
 std::vector<const KeyCommand*> all_key_commands() {
   std::vector<const KeyCommand*> all;
@@ -54,20 +73,14 @@ bool has_arity(int arity, size_t arguments) {
   return arity > 0 ? std::cmp_equal(arguments, arity) : std::cmp_greater_equal(arguments, -arity);
 }
 
-std::optional<Reply> check_key(BytesView key) {
-  if (!key.empty() && key.size() <= limits::key_bytes_max) return std::nullopt;
-  return limit_error("a key must have 1 to " + std::to_string(limits::key_bytes_max) +
-                     " bytes, and this one has " + std::to_string(key.size()));
-}
-
 std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments& arguments) {
   if (!has_arity(command.arity, arguments.size())) return arity_error(command.name);
-  if (command.spread == KeySpread::one) return check_key(arguments[1]);
+  if (command.spread == KeySpread::one) return check_key(command, arguments, arguments[1]);
   const std::vector<size_t> positions = key_positions(command, arguments);
   if (command.spread == KeySpread::together && positions.size() > limits::transaction_keys_max)
     return too_many_keys_error(limits::transaction_keys_max);
   for (const size_t position : positions)
-    if (auto error = check_key(arguments[position])) return error;
+    if (auto error = check_key(command, arguments, arguments[position])) return error;
   return std::nullopt;
 }
 

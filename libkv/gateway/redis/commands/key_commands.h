@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "libkv/base/limits.h"
 #include "libkv/gateway/redis/commands/key_state.h"
 
 namespace kv::redis {
@@ -67,9 +68,12 @@ std::vector<size_t> key_positions(const KeyCommand& command, const Arguments& ar
 std::vector<std::string> distinct_keys(const KeyCommand& command, const Arguments& arguments);
 
 bool has_arity(int arity, size_t arguments);
-/// Returns an error if the number of arguments is wrong, or a key is not one that kv can store.
+/// A key that kv cannot store counts as missing.
+inline bool is_possible_key(BytesView key) {
+  return !key.empty() && key.size() <= limits::key_bytes_max;
+}
+/// Returns an error if the number of arguments is wrong, or the command may store such a key.
 std::optional<Reply> check_arguments(const KeyCommand& command, const Arguments& arguments);
-std::optional<Reply> check_key(BytesView key);
 /// Returns an error if a value of MSET is missing or too large, so that it writes none of them.
 /// Unlike the errors above, this one does not abort a transaction.
 std::optional<Reply> check_pairs(const KeyCommand& command, const Arguments& arguments,

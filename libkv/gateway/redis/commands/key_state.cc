@@ -14,14 +14,16 @@ void KeyState::expire_at(int64_t milliseconds, bool is_relative) {
 
 std::optional<Reply> KeyState::check_size(size_t stored_bytes) const {
   if (stored_bytes <= stored_bytes_max) return std::nullopt;
-  return limit_error("string exceeds maximum allowed size (value_bytes_max is " +
-                     std::to_string(stored_bytes_max) + " bytes)");
+  return limit_error(Limit::value_bytes,
+                     "string exceeds maximum allowed size (value_bytes_max is " +
+                         std::to_string(stored_bytes_max) + " bytes)");
 }
 
 Reply KeyState::too_large_error() const {
   return limit_error(
+      Limit::value_bytes,
       "the elements of this key would exceed the maximum allowed size (value_bytes_max is " +
-      std::to_string(stored_bytes_max) + " bytes): spread them over several keys");
+          std::to_string(stored_bytes_max) + " bytes): spread them over several keys");
 }
 
 std::optional<int64_t> moment_of(int64_t amount, TimeUnit unit, const KeyState& key) {

@@ -14,19 +14,6 @@
 
 namespace kv::redis {
 
-enum class Limit : uint8_t {
-  key_bytes,
-  value_bytes,
-  transaction_keys,
-  transaction_bytes,
-  transaction_time,
-  script_time,
-  memory,
-  request,
-  reply,
-  cursor,
-};
-
 struct LimitDescription {
   std::string_view name;  ///< In the log and in metrics.
   std::string_view cure;
@@ -47,13 +34,11 @@ inline constexpr std::array<LimitDescription, 10> kLimits = {{
     {"cursor", "no setting lifts it: finish a scan soon, and at the gateway that began it"},
 }};
 
-/// REQUIRES: `text` has one of the phrases in limit_errors.cc.
-Reply limit_error(const std::string& text);
-/// Returns the limit that a text names. It goes by phrases, because the cluster's refusals have no
-/// code for the limit, and a script may catch an error and raise it again.
-std::optional<Limit> limit_named_in(std::string_view text);
+Reply limit_error(Limit limit, const std::string& text);
 /// Returns nothing for other replies, among them a script's own error with the code LIMIT.
-std::optional<Limit> limit_of(const Reply& reply);
+inline std::optional<Limit> limit_of(const Reply& reply) {
+  return reply.cause == Cause::limit ? std::optional(reply.limit) : std::nullopt;
+}
 /// Returns true for the errors about the size of a key or a value.
 bool is_size_error(const Reply& reply);
 
@@ -62,5 +47,6 @@ Reply too_many_keys_error(size_t keys_max);
 Reply pattern_too_long_error();
 Reply too_many_bytes_error(size_t bytes_max);
 Reply list_too_large_error();
+Reply reply_memory_error();
 
 }  // namespace kv::redis

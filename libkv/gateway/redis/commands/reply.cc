@@ -90,39 +90,39 @@ void append_reply(std::string& out, const Reply& reply, bool resp3) {
   }
 }
 
-Reply cluster_error(Answer answer, const std::string& detail) {
+Reply cluster_error(Answer answer, const std::string& detail, std::optional<Limit> if_invalid) {
   const std::string why = detail.empty() ? in_words(answer) : detail;
   if (answer == Answer::denied)
-    return Reply::error((code_of(answer, detail) == ErrorCode::size_limit ? "OOM " : "NOPERM ") +
-                        why);
-  if (answer == Answer::invalid && limit_named_in(why)) return limit_error(why);
+    return Reply::error(
+        (code_of(answer, detail) == ErrorCode::size_limit ? "OOM " : "NOPERM ") + why,
+        Cause::denied);
+  if (answer == Answer::invalid && if_invalid) return limit_error(*if_invalid, why);
   if (answer == Answer::not_found) return misconfigured_error(why);
   if (answer == Answer::invalid || answer == Answer::corrupt) return Reply::error("ERR " + why);
-  if (!is_refusal(answer))
-    return Reply::error("UNKNOWN the write may or may not have been stored: " + why);
-  return Reply::error("TRYAGAIN the command was not carried out: " + why);
+  return is_refusal(answer) ? unavailable_error(why)
+                            : unknown_error("the write may or may not have been stored: " + why);
 }
 
-bool is_unknown(const Reply& reply) {
-  return reply.is_error() && reply.text.starts_with("UNKNOWN ");
+Reply unknown_error(const std::string& what) {
+  return Reply::error("UNKNOWN " + what, Cause::unknown);
 }
 
-bool is_unavailable(const Reply& reply) {
-  return reply.is_error() && reply.text.starts_with("TRYAGAIN ");
+Reply unavailable_error(const std::string& why) {
+  return Reply::error("TRYAGAIN the command was not carried out: " + why, Cause::unavailable);
 }
 
 Reply behind_unknown_error() {
-  return cluster_error(Answer::unavailable,
-                       "it was pipelined behind a write whose outcome is unknown");
+  return unavailable_error("it was pipelined behind a write whose outcome is unknown");
 }
 
 Reply misconfigured_error(const std::string& why) {
-  return Reply::error("MISCONF " + why);
+  return Reply::error("MISCONF " + why, Cause::misconfigured);
 }
 
 Reply disputed_time_error() {
-  return cluster_error(Answer::unavailable,
-                       "it needs the cluster's time, which is disputed: see kv-status");
+  Reply error = unavailable_error("it needs the cluster's time, which is disputed: see kv-status");
+  error.cause = Cause::disputed_time;
+  return error;
 }
 
 Reply time_reply(WallTime now) {

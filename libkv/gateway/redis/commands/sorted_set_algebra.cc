@@ -48,7 +48,8 @@ class Combination {
       operands_.push_back({key});
     }
     if (is_too_much_work())
-      return limit_error("the sets are too large together: name each key only once");
+      return limit_error(Limit::transaction_bytes,
+                         "the sets are too large together: name each key only once");
     for (Words options = Words(arguments).subspan(2 + keys.size()); !options.empty();)
       if (auto error = take_option(&options)) return *error;
     // Redis adds in this order, which decides how sums are rounded.

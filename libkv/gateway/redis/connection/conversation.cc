@@ -1,8 +1,10 @@
 #include "libkv/gateway/redis/connection/conversation.h"
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 
 namespace kv::redis {
@@ -39,7 +41,7 @@ void count_errors(const Reply& reply, RedisCounters* counters) {
   ++counters->errors;
   counters->unknown += is_unknown(error) ? 1 : 0;
   counters->unavailable += is_unavailable(error) ? 1 : 0;
-  if (error.text.starts_with("MISCONF ")) {
+  if (error.cause == Cause::misconfigured) {
     ++counters->misconfigured;
     counters->last_misconfigured = error.text.substr(0, 512);
   }
@@ -55,6 +57,10 @@ void forbid_resending(Reply* reply) {
 }
 
 }  // namespace
+
+Conversation::~Conversation() {
+  if (!own_close_) enter_begun_writes();
+}
 
 /// The end of a pipeline cannot be seen. So if commands have followed the write, those that arrive
 /// a moment later count as behind it, too, and so does the rest of a steady flood.
@@ -76,6 +82,63 @@ void Conversation::receive(BytesView bytes) {
   input_.append(bytes);
 }
 
+void Conversation::end_input() {
+  input_has_ended_ = true;
+  enter_writes();
+}
+
+// The order among connections.
+
+void Conversation::note_footprint() {
+  auto [awaits, holds] = footprints_.next(*next_);
+  next_awaits_ = std::move(awaits);
+  closes_before_next_ = shared_.closed->closes();
+  if (holds.empty()) return;
+  next_write_ = std::make_shared<ClosedConnections::Write>(std::move(holds));
+  if (own_close_) shared_.closed->enter(*next_write_, *own_close_);
+}
+
+void Conversation::enter_begun_writes() {
+  own_close_ = shared_.closed->add_close();
+  for (const Slot& slot : slots_)
+    if (const auto write = slot.write.lock()) shared_.closed->enter(*write, *own_close_);
+}
+
+/// After the end of the input, it enters all unfinished writes. A stranger must not hold up others.
+void Conversation::enter_writes() {
+  if (!input_has_ended_ || own_close_ || !is_authenticated()) return;
+  enter_begun_writes();
+  if (has_stopped_) return;
+  if (next_write_) shared_.closed->enter(*next_write_, *own_close_);
+  RequestParser parser = parser_;
+  FootprintFinder footprints = footprints_;
+  std::unordered_set<uint64_t> held;
+  for (BytesView input = BytesView(input_).substr(input_taken_); !input.empty();) {
+    const auto parsed = parser.next(&input, request_limits());
+    if (!parsed || !*parsed) break;
+    held.insert_range(footprints.next(**parsed).holds);
+  }
+  Footprint::Marks marks;
+  marks.assign(held.begin(), held.end());
+  unparsed_writes_ = std::make_shared<ClosedConnections::Write>(std::move(marks));
+  shared_.closed->enter(*unparsed_writes_, *own_close_);
+}
+
+bool Conversation::is_behind_closed_connection() {
+  if (awaits_wake_) return true;
+  if (shared_.closed->is_empty() || KV_PLANTED(redis_overtake_closed_connections)) return false;
+  const auto wake = [weak = weak_from_this(), number = first_slot_ + slots_.size()] {
+    const auto self = weak.lock();
+    if (!self || self->first_slot_ + self->slots_.size() != number) return;
+    self->awaits_wake_ = false;
+    self->wake_();
+  };
+  return awaits_wake_ = shared_.closed->blocks(
+             next_awaits_, std::min(closes_before_next_, own_close_.value_or(UINT64_MAX)), wake);
+}
+
+// Input and output.
+
 bool Conversation::is_blocked_by_output() const {
   return output().size() >= thresholds.redis_unread_reply_bytes;
 }
@@ -84,7 +147,7 @@ bool Conversation::wants_input() const {
   const size_t most = is_blocked_by_output() && is_authenticated()
                           ? shared_.settings.request_bytes_max()
                           : kReadAheadBytes;
-  return !input_has_ended_ && !has_stopped_ && unparsed() < most;
+  return expects_input() && unparsed() < most;
 }
 
 bool Conversation::is_over() const {
@@ -94,7 +157,8 @@ bool Conversation::is_over() const {
 
 size_t Conversation::held_bytes() const {
   return input_.size() + parser_.held_bytes() + (next_ ? bytes_of(*next_) : 0) + reply_bytes_ +
-         dispatcher_->held_bytes() + output_.size();
+         dispatcher_->held_bytes() + output_.size() +
+         (unparsed_writes_ ? unparsed_writes_->bytes() : 0);
 }
 
 void Conversation::take_output(size_t bytes) {
@@ -102,21 +166,31 @@ void Conversation::take_output(size_t bytes) {
   drop_taken(output_, output_taken_);
 }
 
+RequestLimits Conversation::request_limits() const {
+  return is_authenticated() ? RequestLimits{shared_.settings.request_bytes_max(), kArgumentsMax}
+                            : kLimitsBeforeAuthentication;
+}
+
 /// Returns true if there is a command in `next_`.
 bool Conversation::parse_next() {
   if (next_) return true;
   BytesView input = BytesView(input_).substr(input_taken_);
-  auto parsed =
-      parser_.next(&input, is_authenticated()
-                               ? RequestLimits{shared_.settings.request_bytes_max(), kArgumentsMax}
-                               : kLimitsBeforeAuthentication);
+  auto parsed = parser_.next(&input, request_limits());
   input_taken_ = input_.size() - input.size();
   drop_taken(input_, input_taken_);
-  if (parsed) return (next_ = std::move(*parsed)).has_value();
+  if (parsed) {
+    next_ = std::move(*parsed);
+    if (next_) note_footprint();
+    if (unparsed() == 0) unparsed_writes_.reset();
+    return next_.has_value();
+  }
   has_stopped_ = true;
-  protocol_error_ = parsed.error().what;
-  if (parsed.error().kind == ErrorKind::invalid)
-    add_slot(0, Overlap::freely)(Reply::error(protocol_error_));
+  const Error& error = parsed.error();
+  is_oversized_ = error.code == ErrorCode::size_limit;
+  const Reply reply =
+      is_oversized_ ? limit_error(Limit::request, error.what) : Reply::error(error.what);
+  protocol_error_ = reply.text;
+  if (error.kind == ErrorKind::invalid) add_slot(0, Overlap::freely)(reply);
   return false;
 }
 
@@ -156,7 +230,14 @@ bool Conversation::advance() {
       leave_line();
       return false;
     }
-    size_t work_bytes = dispatcher_->work_bytes_of(*next_);
+    // A closed connection's commands have no client that would time out.
+    const bool is_blocked = is_behind_closed_connection();
+    if (is_blocked) {
+      blocked_since_ = blocked_since_.value_or(shared_.link.now());
+      if (input_has_ended_ || shared_.link.now() - *blocked_since_ < shared_.settings.timeout)
+        return false;
+    }
+    size_t work_bytes = is_blocked ? 0 : dispatcher_->work_bytes_of(*next_);
     if (work_bytes > 0 && !slots_.empty() && expected_reply_bytes_ > kSmallReplyBytes) {
       // A pipeline goes on only if there is room for its replies. Otherwise the next reply wakes
       // it.
@@ -171,30 +252,37 @@ bool Conversation::advance() {
     in_line_since_.reset();
     if (share) waits_since_.reset();
     Arguments arguments = *std::exchange(next_, std::nullopt);
-    Respond respond = add_slot(bytes_of(arguments), overlap, std::move(share));
-    if (lacks_memory) {
+    Respond respond =
+        add_slot(bytes_of(arguments), overlap, std::move(share), std::move(next_write_));
+    awaits_wake_ = false;
+    if (lacks_memory || is_blocked) {
       leave_line();
       dispatcher_->note_refusal(arguments);
-      respond(waited_too_long_error(true));
+      respond(is_blocked
+                  ? unavailable_error("a closed connection's writes to its keys take too long")
+                  : waited_too_long_error(true));
     } else {
       dispatcher_->execute(std::move(arguments), std::move(respond), waited);
     }
     if (!has_unbegun_input()) waits_since_.reset();
+    if (!has_unbegun_input() || !is_blocked) blocked_since_.reset();
     has_stopped_ = dispatcher_->has_quit();
+    enter_writes();
     if (unparsed() > 0 && shared_.link.now() >= end) return true;
   }
   return false;
 }
 
-Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share) {
+Respond Conversation::add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share,
+                               std::shared_ptr<ClosedConnections::Write> write) {
   const size_t weight = overlap == Overlap::freely   ? 1
                         : overlap == Overlap::costly ? kCostlyWeight
                                                      : kWindowMax;
-  slots_.push_back({request_bytes, weight});
+  slots_.push_back({.request_bytes = request_bytes, .weight = weight, .write = write});
   request_bytes_ += request_bytes;
   weight_ += weight;
   return [weak = weak_from_this(), number = first_slot_ + slots_.size() - 1,
-          share = std::move(share)](Reply reply) {
+          share = std::move(share), write = std::move(write)](Reply reply) {
     if (const auto self = weak.lock()) self->on_reply(number, std::move(reply));
   };
 }

@@ -3,7 +3,8 @@
 //
 // Several commands are in flight at a time, fewer if replies are large. None is begun while many
 // replies are unread. Input is still taken then, up to a bound, because some clients send a whole
-// pipeline before they read.
+// pipeline before they read. A command may also wait for the writes of a connection that has closed
+// (closed_connections.h).
 #pragma once
 
 #include <deque>
@@ -25,11 +26,16 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
       : shared_(shared),
         id_(id),
         wake_(std::move(wake)),
-        dispatcher_(std::make_shared<Dispatcher>(shared, id)) {}
+        dispatcher_(std::make_shared<Dispatcher>(shared, id)),
+        footprints_(shared.settings.databases) {}
+  Conversation(const Conversation&) = delete;
+  Conversation& operator=(const Conversation&) = delete;
+  /// The commands that have begun are still carried out.
+  ~Conversation();
 
   void receive(BytesView bytes);
   /// No more comes. Whole commands that have arrived are still carried out.
-  void end_input() { input_has_ended_ = true; }
+  void end_input();
   /// Begins no more commands.
   void stop() {
     has_stopped_ = true;
@@ -41,9 +47,11 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   BytesView output() const { return BytesView(output_).substr(output_taken_); }
   void take_output(size_t bytes);
 
+  bool expects_input() const { return !input_has_ended_ && !has_stopped_; }
+  /// True if it also has room for that.
   bool wants_input() const;
   /// If so, advance() must be called now and then, so that it can end the wait.
-  bool waits_for_memory() const { return waits_since_.has_value(); }
+  bool is_waiting() const { return waits_since_ || blocked_since_; }
   bool is_blocked_by_output() const;
   bool has_commands_in_flight() const {
     return !slots_.empty() || (next_ && !is_blocked_by_output());
@@ -53,6 +61,8 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   bool is_authenticated() const { return dispatcher_->is_authenticated(); }
   /// Why the client's bytes were refused; empty if they were not.
   const std::string& protocol_error() const { return protocol_error_; }
+  /// True if that is because a command is larger than kv-redis allows, but not than Redis does.
+  bool is_oversized() const { return is_oversized_; }
   size_t held_bytes() const;
 
  private:
@@ -62,6 +72,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
     size_t weight = 0;
     bool is_done = false;
     std::string reply = {};
+    std::weak_ptr<ClosedConnections::Write> write = {};
   };
 
   /// The time in which commands fail because they may be behind a write with an unknown outcome.
@@ -71,13 +82,19 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   void extend_doubt();
   bool parse_next();
+  void note_footprint();
+  void enter_begun_writes();
+  void enter_writes();
+  bool is_behind_closed_connection();
   bool has_waited_too_long();
   void leave_line();
   std::shared_ptr<void> take_memory(size_t bytes);
   bool may_begin(Overlap overlap) const;
-  Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {});
+  Respond add_slot(size_t request_bytes, Overlap overlap, std::shared_ptr<void> share = {},
+                   std::shared_ptr<ClosedConnections::Write> write = {});
   void on_reply(uint64_t number, Reply reply);
   bool has_unbegun_input() const { return next_ || unparsed() > 0 || parser_.held_bytes() > 0; }
+  RequestLimits request_limits() const;
   size_t unparsed() const { return input_.size() - input_taken_; }
 
   SharedState& shared_;
@@ -88,6 +105,14 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   std::string input_, output_;
   size_t input_taken_ = 0, output_taken_ = 0;
   std::optional<Arguments> next_;  // Parsed, and not yet begun.
+  FootprintFinder footprints_;
+  Footprint::Marks next_awaits_;
+  std::shared_ptr<ClosedConnections::Write> next_write_;  // Null unless next_ may write.
+  uint64_t closes_before_next_ = 0;
+  std::optional<uint64_t> own_close_;                          // Set once its writes were entered.
+  std::shared_ptr<ClosedConnections::Write> unparsed_writes_;  // From then on, as one.
+  std::optional<Instant> blocked_since_;  // It also counts for the commands behind next_.
+  bool awaits_wake_ = false;              // From ClosedConnections.
   std::deque<Slot> slots_;
   uint64_t first_slot_ = 0;                     // The number of slots_.front().
   size_t request_bytes_ = 0, reply_bytes_ = 0;  // In slots_.
@@ -99,6 +124,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   std::optional<Doubt> doubt_;
   bool input_has_ended_ = false;
   bool has_stopped_ = false;
+  bool is_oversized_ = false;
   std::string protocol_error_;
 };
 

@@ -26,7 +26,7 @@ Reply echo(const Arguments& arguments, SharedState& /*shared*/) {
 }
 
 Reply tell_time(const Arguments& /*arguments*/, SharedState& shared) {
-  return time_reply(shared.link.wall());
+  return time_reply(shared.queues.script_clock().take());
 }
 
 /// There are no functions, so removing all of them succeeds.
@@ -102,7 +102,7 @@ std::span<const Dispatcher::Command> Dispatcher::commands() {
   static constexpr Command kCommands[] = {
       {"ping", -1, ping},
       {"echo", 2, echo},
-      {"time", 1, tell_time},
+      {"time", 1, tell_time, {}, {}, never},
       {"info", -1, info_command, {}, &D::on_info},
       {"config", -2, config_command},
       {"script", -2, script_command},
@@ -223,6 +223,9 @@ JobPart Dispatcher::plan(Arguments arguments, const std::shared_ptr<Duration>& s
   if (const KeyCommand* command = find_key_command(name))
     return part_of(*command, std::move(arguments), shared_);
   const Command& command = *find_command(name);
+  // In a MULTI, the time must fit the values that the other commands read.
+  if (name == "time" && script_time)
+    return {{{.script = [](KeySet& keys) { return time_reply(keys.take_time()); }}}};
   if (command.stateless != nullptr) return {.reply = command.stateless(arguments, shared_)};
   if (command.at_once != nullptr) return {.reply = (this->*command.at_once)(arguments)};
   // A script that declares no key runs even if the database is not served.
@@ -249,8 +252,9 @@ Reply Dispatcher::enqueue(Arguments arguments) {
   const size_t bytes = transaction_->bytes + sizeof(Arguments) + bytes_of(arguments);
   if (bytes > shared_.settings.request_bytes_max()) {
     transaction_->is_broken = true;
-    return limit_error("the transaction is too large: a MULTI has at most " +
-                       std::to_string(shared_.settings.request_bytes_max()) + " bytes; split it");
+    return limit_error(Limit::request, "the transaction is too large: a MULTI has at most " +
+                                           std::to_string(shared_.settings.request_bytes_max()) +
+                                           " bytes; split it");
   }
   transaction_->bytes = bytes;
   transaction_->arguments += arguments.size();
@@ -282,8 +286,6 @@ void Dispatcher::note_failed_watch(const Arguments& arguments) {
 }
 
 std::optional<Reply> Dispatcher::check_watch(const std::set<std::string>& added) const {
-  for (const std::string& key : added)
-    if (auto error = check_key(key)) return error;
   if (auto error = check_database(keyspace())) return error;
   if (watch_ && watch_->keyspace != keyspace()) return other_database_error();
   const size_t count = added.size() + (watch_ ? watch_->versions.size() : 0);
@@ -295,8 +297,9 @@ std::optional<Reply> Dispatcher::check_watch(const std::set<std::string>& added)
 void Dispatcher::on_watch(const Arguments& arguments, const Respond& respond) {
   if (transaction_) return respond(Reply::error("ERR WATCH inside MULTI is not allowed"));
   std::set<std::string> added(arguments.begin() + 1, arguments.end());
-  std::erase_if(added,
-                [this](const auto& key) { return watch_ && watch_->versions.contains(key); });
+  std::erase_if(added, [this](const auto& key) {
+    return !is_possible_key(key) || (watch_ && watch_->versions.contains(key));
+  });
   const std::optional<Reply> error = check_watch(added);
   if (error) note_failed_watch(arguments);
   if (error || added.empty()) return respond(error.value_or(Reply::ok()));
@@ -364,8 +367,9 @@ void Dispatcher::on_walk(const Arguments& arguments, const Respond& respond) {
   for (const std::string& each : keyspaces) {
     if (auto error = check_database(each)) return respond(*error);
     if (name.starts_with("flush") && shared_.has_guard(each))
-      return respond(Reply::error("NOPERM keyspace " + each +
-                                  " is protected or read-only: see kv-keyspace(1)"));
+      return respond(
+          Reply::error("NOPERM keyspace " + each + " is protected or read-only: see kv-keyspace(1)",
+                       Cause::denied));
   }
   const auto on_reply = [sequence = sequence_, respond](Reply reply) {
     const bool is_in_doubt = is_unknown(reply);

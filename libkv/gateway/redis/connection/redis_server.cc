@@ -20,6 +20,7 @@ namespace {
 /// Connections count from 1, and listeners down from kSignalsId.
 constexpr uint64_t kMetricsId = 0;
 constexpr uint64_t kReloadId = UINT64_MAX, kSignalsId = kReloadId - 1;
+constexpr uint32_t kClosedEvents = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
 /// A step of a TLS handshake can take milliseconds, so only this many run between other requests.
 constexpr int kHandshakeStepsAtOnce = 4;
 /// Of one connection. More than one reply of the largest size.
@@ -82,7 +83,7 @@ void RedisServer::serve() {
     } else if (handshakes_.contains(id)) {
       if (++handshake_steps <= kHandshakeStepsAtOnce) shake_hands(id, connections_.at(id));
     } else if (const auto found = connections_.find(id); found != connections_.end()) {
-      if (event.events != EPOLLOUT) read(found->second);
+      if (event.events != EPOLLOUT) read(found->second, (event.events & kClosedEvents) != 0);
       wake(id);
     }
   }
@@ -168,15 +169,20 @@ void RedisServer::wake(uint64_t id) {
   if (!std::exchange(connections_.at(id).is_woken, true)) woken_.push_back(id);
 }
 
-void RedisServer::read(Connection& connection) {
-  if (!connection.conversation->wants_input()) return;
-  const ssize_t count = connection.tls
-                            ? connection.tls->receive(buffer_)
-                            : ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
-  if (count < 0 && would_block()) return;
-  if (count <= 0) return connection.conversation->end_input();
-  connection.active_at = shared_.link.now();
-  connection.conversation->receive({buffer_.data(), static_cast<size_t>(count)});
+/// Once the client has closed, it takes all that is left, which the socket's buffer bounds. Other
+/// connections can then wait for those commands.
+void RedisServer::read(Connection& connection, bool has_closed) {
+  Conversation& conversation = *connection.conversation;
+  do {
+    if (!(has_closed ? conversation.expects_input() : conversation.wants_input())) return;
+    const ssize_t count = connection.tls
+                              ? connection.tls->receive(buffer_)
+                              : ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
+    if (count < 0 && would_block()) return;
+    if (count <= 0) return conversation.end_input();
+    connection.active_at = shared_.link.now();
+    conversation.receive({buffer_.data(), static_cast<size_t>(count)});
+  } while (has_closed);
 }
 
 void RedisServer::write(Connection& connection) {
@@ -204,8 +210,7 @@ void RedisServer::advance(uint64_t id) {
   connection.is_woken = false;
   if (has_more || (was_blocked && !conversation.is_blocked_by_output())) wake(id);
   // A client reads the refusal of an oversized request only when it has sent all of that.
-  const bool awaits_refusal =
-      conversation.is_authenticated() && conversation.protocol_error().starts_with("LIMIT");
+  const bool awaits_refusal = conversation.is_authenticated() && conversation.is_oversized();
   if (conversation.is_over() && (stop_at_ || awaits_refusal) &&
       lingers(id, connection, awaits_refusal))
     return;
@@ -217,6 +222,7 @@ void RedisServer::advance(uint64_t id) {
   if (held > kHeldBytesMax + 2 * shared_.settings.request_bytes_max())
     return drop(id, "it does not read its replies");
   const uint32_t events = (conversation.wants_input() ? uint32_t{EPOLLIN} : 0) |
+                          (conversation.expects_input() ? uint32_t{EPOLLRDHUP} : 0) |
                           (conversation.output().empty() ? 0 : uint32_t{EPOLLOUT});
   poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);
 }
@@ -278,7 +284,7 @@ void RedisServer::close_idle(Instant now) {
     const auto& [id, connection] = *next++;
     const Conversation& conversation = *connection.conversation;
     const Duration idle = now - connection.active_at;
-    if (conversation.waits_for_memory()) wake(id);
+    if (conversation.is_waiting()) wake(id);
     if (!conversation.is_authenticated() && now - connection.opened_at > kPatience) {
       drop(id, "it has not authenticated");
     } else if (connection.lingers && !stop_at_ && idle > kPatience) {

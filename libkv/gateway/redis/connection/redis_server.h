@@ -61,7 +61,7 @@ class RedisServer {
   void reload();
   void begin_stop();
   void wake(uint64_t id);
-  void read(Connection& connection);
+  void read(Connection& connection, bool has_closed);
   void write(Connection& connection);
   void advance(uint64_t id);
   bool lingers(uint64_t id, Connection& connection, bool expects_input);

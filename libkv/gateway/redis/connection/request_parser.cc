@@ -19,7 +19,7 @@ std::unexpected<Error> protocol_error(const std::string& what) {
 /// Redis refuses only much larger requests, and then with the code ERR.
 std::unexpected<Error> oversized_error(const std::string& what, bool is_allowed_by_redis) {
   if (!is_allowed_by_redis) return protocol_error(what);
-  return fail(ErrorKind::invalid, limit_error("Protocol error: " + what).text);
+  return fail(Error(ErrorKind::invalid, "Protocol error: " + what, ErrorCode::size_limit));
 }
 
 /// Takes what follows a backslash within double quotes.

@@ -20,7 +20,8 @@ class RequestParser {
  public:
   /// Consumes `*input` up to the end of a command and returns that, or consumes all of it.
   /// Errors: invalid, with the text for the client; denied if the client speaks HTTP, as a web page
-  /// would that tries to send commands. After an error the connection must be closed.
+  /// would that tries to send commands. With ErrorCode::size_limit, only kv-redis has that limit,
+  /// and the text lacks its code. After an error the connection must be closed.
   Result<std::optional<Arguments>> next(BytesView* input, const RequestLimits& limits);
 
   size_t held_bytes() const { return bytes_ + line_.size(); }

@@ -56,6 +56,8 @@ std::vector<std::pair<std::string, Facts>> info_sections(SharedState& shared) {
             {"total_commands_processed", to_string(counters.commands)},
             {"total_error_replies", to_string(counters.errors)},
             {"evicted_keys", "0"},
+            {"keyspace_hits", to_string(counters.lookups.hits)},
+            {"keyspace_misses", to_string(counters.lookups.misses)},
             {"kv_dropped_connections", to_string(counters.dropped)},
             {"kv_unavailable_replies", to_string(counters.unavailable)},
             {"kv_unknown_replies", to_string(counters.unknown)},
@@ -139,7 +141,7 @@ Reply config_command(const Arguments& arguments, SharedState& shared) {
   std::vector<Pattern> patterns;
   for (size_t i = 2; i < arguments.size(); ++i) {
     if (arguments[i].size() > Pattern::kBytesMax || patterns.size() == kPatternsMax)
-      return limit_error("CONFIG GET takes at most 256 patterns of 1024 bytes");
+      return limit_error(Limit::request, "CONFIG GET takes at most 256 patterns of 1024 bytes");
     patterns.emplace_back(lower_case(arguments[i]));
   }
   Reply found = Reply::map();

@@ -8,6 +8,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
+#include "libkv/gateway/redis/execution/parted_read.h"
 
 namespace kv::redis {
 
@@ -49,14 +50,16 @@ bool CommandSequence::Unit::may_write_several_keys() const {
 
 void CommandSequence::Unit::add_keys(std::vector<BytesView>* keys) const {
   for (const auto& [key, version] : job->watched()) keys->push_back(key);
+  const auto add = [keys](BytesView key) {
+    if (is_possible_key(key)) keys->push_back(key);
+  };
   for (const KeyStep& step : steps()) {
     if (step.is_plain()) {
-      keys->push_back(step.arguments[1]);
+      add(step.arguments[1]);
     } else if (step.script) {
-      keys->insert(keys->end(), step.arguments.begin(), step.arguments.end());
+      std::ranges::for_each(step.arguments, add);
     } else {
-      for (const size_t i : key_positions(*step.command, step.arguments))
-        keys->push_back(step.arguments[i]);
+      for (const size_t i : key_positions(*step.command, step.arguments)) add(step.arguments[i]);
     }
   }
 }
@@ -108,7 +111,7 @@ void CommandSequence::advance() {
       find_unavailable_keys();
     } else {
       is_unordered_ = first.is_unordered;
-      start(take_first(run_length()));
+      first.reads_in_parts ? start_parted_read(take_first(1)) : start(take_first(run_length()));
     }
   }
   checks_keys_ = false;
@@ -235,6 +238,15 @@ void CommandSequence::start(Run run) {
   shared_.queues.add_transaction(job.keyspace(), keys, std::move(operation), waited);
 }
 
+void CommandSequence::start_parted_read(Run run) {
+  ++in_flight_;
+  const Unit& unit = run.front();
+  read_in_parts(shared_, unit.job->keyspace(), unit.steps(),
+                [self = shared_from_this(), run](KeyOutcome outcome) {
+                  self->on_outcome(run, std::move(outcome));
+                });
+}
+
 // Outcomes.
 
 void CommandSequence::end_operation() {
@@ -257,9 +269,8 @@ void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
   const auto on_flushed = [self = shared_from_this(), run,
                            outcome = std::move(outcome)](const std::optional<Reply>& failure) {
     if (!failure) return self->finish(run, outcome);
-    self->on_failure(
-        run, Reply::error(std::string(outcome.has_written ? "UNKNOWN" : "TRYAGAIN") +
-                          " an earlier flush of this tag may be unfinished: " + failure->text));
+    const std::string why = "an earlier flush of this tag may be unfinished: " + failure->text;
+    self->on_failure(run, outcome.has_written ? unknown_error(why) : unavailable_error(why));
     self->end_operation();
   };
   shared_.queues.flushes().finish_for(keyspace, tags, on_flushed);
@@ -268,6 +279,8 @@ void CommandSequence::on_outcome(Run run, KeyOutcome outcome) {
 void CommandSequence::finish(const Run& run, KeyOutcome outcome) {
   served_at_ = shared_.link.now();
   run_length_max_ = std::min(run_length_max_ + run_length_max_ / 8 + 1, kRunLengthMax);
+  shared_.counters.lookups.hits += outcome.lookups.hits;
+  shared_.counters.lookups.misses += outcome.lookups.misses;
   if (outcome.is_aborted) {
     run.front().job->abort();
   } else {
@@ -282,7 +295,7 @@ void CommandSequence::finish(const Run& run, KeyOutcome outcome) {
 
 void CommandSequence::on_failure(Run run, const Reply& error) {
   if (is_unknown(error)) {
-    const Reply for_reads = cluster_error(Answer::unavailable, "a write beside it has failed");
+    const Reply for_reads = unavailable_error("a write beside it has failed");
     for (const Unit& unit : run) fail(unit, unit.may_write() ? error : for_reads);
     return;
   }
@@ -296,6 +309,10 @@ void CommandSequence::on_failure(Run run, const Reply& error) {
     } else {
       run_length_max_ = run.size() / 2;
     }
+    return put_back(std::move(run));
+  }
+  if (!first.reads_in_parts && first.job->reads_in_parts_after(error)) {
+    run.front().reads_in_parts = true;
     return put_back(std::move(run));
   }
   if (!first.job->splits_after(error)) return fail(first, error);
@@ -358,7 +375,7 @@ void CommandSequence::find_unavailable_keys() {
   for (const std::string& key : keys) {
     const auto done = [search, key, on_read](const KeyOutcome& outcome) {
       // A command that overwrites the key does not need the time.
-      if (outcome.failure && outcome.failure->text != disputed_time_error().text)
+      if (outcome.failure && outcome.failure->cause != Cause::disputed_time)
         search->failures.emplace(key, *outcome.failure);
       on_read();
     };

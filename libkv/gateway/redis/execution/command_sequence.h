@@ -12,7 +12,7 @@
 // could land behind a later one, so all commands behind it fail.
 //
 // A command that is too large for a transaction, and may be split, continues as a pipeline of its
-// steps.
+// steps. Outside a cache, a read stays atomic instead (parted_read.h).
 //
 // With `redis.atomic_multi = false`, commands on one key each go to their queues at once.
 //
@@ -50,11 +50,12 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
     bool is_unordered = false;  ///< It has one key, and need not wait for other such units.
     std::optional<Instant> first_since =
         {};  ///< Its timeout runs from then, through all its tries.
+    bool reads_in_parts = false;
 
     std::span<KeyStep> steps() const { return job->steps(range); }
     bool may_write() const;
     bool may_write_several_keys() const;
-    /// Adds the keys that it names or watches.
+    /// Adds the keys that it names or watches, and that kv can store.
     void add_keys(std::vector<BytesView>* keys) const;
   };
   using Run = std::vector<Unit>;
@@ -67,6 +68,7 @@ class CommandSequence : public std::enable_shared_from_this<CommandSequence> {
   Duration time_in_vain(const Unit& unit) const;
   Run take_first(size_t count);
   void start(Run run);
+  void start_parted_read(Run run);
   void on_outcome(Run run, KeyOutcome outcome);
   void finish(const Run& run, KeyOutcome outcome);
   void on_failure(Run run, const Reply& error);

@@ -4,6 +4,8 @@
 #include <numeric>
 #include <utility>
 
+#include "libkv/base/planted.h"
+
 namespace kv::redis {
 
 namespace {
@@ -19,8 +21,13 @@ Reply join_part(KeySpread spread, bool writes, std::span<Reply> replies) {
   const auto is_refused = [](const Reply& reply) { return reply.is_error() && !is_unknown(reply); };
   if (writes && replies.size() > 1 && failed != replies.end() &&
       !std::ranges::all_of(replies, is_refused))
-    return Reply::error("UNKNOWN some of the keys may not have been written: " + failed->text);
+    return unknown_error("some of the keys may not have been written: " + failed->text);
   return join_replies(spread, replies);
+}
+
+bool is_too_large_for_transaction(const Reply& error) {
+  const std::optional<Limit> limit = limit_of(error);
+  return limit == Limit::transaction_keys || limit == Limit::transaction_bytes;
 }
 
 }  // namespace
@@ -39,9 +46,8 @@ JobPart part_of(const KeyCommand& command, Arguments arguments, SharedState& sha
 Reply reply_to_exec(Reply reply, size_t commands, bool has_watch) {
   if (!reply.is_error() || commands == 0) return reply;
   // After WATCH, an application takes phpredis's false to mean that nothing was changed.
-  const auto is = [&reply](BytesView code) { return reply.text.starts_with(code); };
   const bool is_repeated = limit_of(reply) || is_unknown(reply) ||
-                           (!has_watch && (is_unavailable(reply) || is("NOPERM ") || is("OOM ")));
+                           (!has_watch && (is_unavailable(reply) || reply.cause == Cause::denied));
   return is_repeated ? Reply::array(std::vector<Reply>(commands, reply)) : reply;
 }
 
@@ -81,6 +87,12 @@ bool RunningJob::is_all_or_nothing() const {
   return is_transaction_ || (!is_lone_step() && parts_[0].spread == KeySpread::pairs);
 }
 
+bool RunningJob::reads_in_parts_after(const Reply& error) const {
+  const bool may_split = settings_.is_cache(keyspace_) && !settings_.is_always_atomic;
+  return is_too_large_for_transaction(error) && !is_transaction_ && !is_split_ && !may_split &&
+         steps_[0].is_plain() && !steps_[0].may_write() && !KV_PLANTED(redis_split_large_reads);
+}
+
 bool RunningJob::splits_after(const Reply& error) const {
   const auto has_one_key = [](const KeyStep& step) {
     return step.is_plain() || step.keys().size() <= 1;
@@ -88,8 +100,6 @@ bool RunningJob::splits_after(const Reply& error) const {
   if (is_split_ || steps_.size() < 2 || settings_.is_always_atomic || !watched_.empty() ||
       !std::ranges::all_of(steps_, has_one_key))
     return false;
-  // A cluster that wholly runs 0.6.0 may still have a keyspace without transactions.
-  if (error.text.find(" has no transactions: ") != std::string::npos) return true;
   return limit_of(error) && !is_size_error(error) &&
          (!is_all_or_nothing() || !settings_.keeps_order() || settings_.is_cache(keyspace_));
 }
@@ -125,8 +135,7 @@ void RunningJob::count_reply(Reply* reply) {
     *reply = reply_too_large_error();
   } else if (reply->has_data() &&
              *bytes_of_all_jobs_ + bytes > settings_.gateway.memory_bytes_max) {
-    *reply =
-        limit_error("the command was carried out, but its reply does not fit into redis.memory");
+    *reply = reply_memory_error();
   } else {
     reply_bytes_ += bytes;
     *bytes_of_all_jobs_ += bytes;
@@ -158,9 +167,9 @@ const char* RunningJob::why_not_split(Limit limit) const {
 
 bool RunningJob::fail(StepRange range, const Reply& error) {
   if (!is_split_) {
-    const std::optional<Limit> limit = limit_of(error);
-    const bool is_too_large = limit == Limit::transaction_keys || limit == Limit::transaction_bytes;
-    respond_(is_too_large ? Reply::error(error.text + why_not_split(*limit)) : error);
+    Reply explained = error;
+    if (is_too_large_for_transaction(error)) explained.text += why_not_split(error.limit);
+    respond_(std::move(explained));
     return false;
   }
   if (!has_failed()) first_failure_ = error;

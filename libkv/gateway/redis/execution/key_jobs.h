@@ -58,6 +58,9 @@ class RunningJob {
 
   /// Returns true if no step depends on another key than its own, and no key is watched.
   bool is_separable() const;
+  /// Returns true if it is an MGET, EXISTS or TOUCH that has failed with this error because of its
+  /// size, and must stay atomic.
+  bool reads_in_parts_after(const Reply& error) const;
   /// Returns true if it is to be split, since it has failed as a whole with this error.
   bool splits_after(const Reply& error) const;
   /// Returns ranges that each have one key. `by_keys` first reorders the steps so that each key has

@@ -75,7 +75,8 @@ std::optional<Reply> KeyListings::run(const Arguments& arguments, const Writes& 
   }
   Listing* listing = listing_at(options, from);
   if (listing == nullptr)
-    return limit_error("a script has at most 1024 different patterns in SCAN and KEYS");
+    return limit_error(Limit::request,
+                       "a script has at most 1024 different patterns in SCAN and KEYS");
   if (!listing->is_complete && (lists_all || from == listing->next)) {
     listing->wanted = lists_all ? SIZE_MAX
                                 : std::max({listing->wanted, thresholds.redis_first_listed_keys,

@@ -35,7 +35,8 @@ KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& l
     // The clock is cheaper to read than the processor time, and never advances less.
     if (has_several && link.now() - began >= kOperationTimeMax &&
         link.processor_time() - used_before >= kOperationTimeMax)
-      return {.failure = limit_error("the commands have taken over 500 ms, and were undone: "
+      return {.failure = limit_error(Limit::transaction_time,
+                                     "the commands have taken over 500 ms, and were undone: "
                                      "send fewer at a time")};
     if (operation.is_run && bytes > 2 * thresholds.redis_pipeline_bytes)
       return {.failure = reply_too_large_error()};
@@ -59,6 +60,7 @@ KeyOutcome run_steps(const KeyOperation& operation, KeySet& keys, ClusterLink& l
     return {.failure = *too_large};
   outcome.has_written = keys.writes() != writes;
   outcome.listed_tags = keys.take_listed_tags();
+  outcome.lookups = keys.take_lookups();
   *reply_bytes += bytes;
   return outcome;
 }

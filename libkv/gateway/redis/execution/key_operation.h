@@ -28,7 +28,7 @@ struct KeyStep {
   /// True if it is a command for the one key in arguments[1].
   bool is_plain() const { return !script && command->spread != KeySpread::together; }
   bool may_write() const { return script || command->writes; }
-  /// Returns the keys that it names, each once.
+  /// Returns the keys that it names, each once, even those that kv cannot store.
   std::vector<std::string> keys() const;
 };
 
@@ -40,6 +40,7 @@ struct KeyOutcome {
   Version version = {};  ///< For an operation without steps: the key's.
   /// The keys of a cache whose members it has listed.
   std::vector<std::string> listed_tags = {};
+  Lookups lookups = {};
 };
 
 using KeyVersions = std::map<std::string, Version>;

@@ -121,7 +121,7 @@ void KeyQueues::add_transaction(const std::string& keyspace, const std::vector<s
   if (const auto same = unbegun_.find(shape); same != unbegun_.end())
     return same->second->transaction.add(std::move(operation), deadline);
   const KeyTransaction::Context context{limit_,   link_,        counters_, cursors_,
-                                        decoded_, list_memory_, flushes_};
+                                        decoded_, list_memory_, flushes_,  script_clock_};
   Reservation* reservation =
       &reservations_.emplace_front(Reservation{{keyspace, keys, empty_state(keyspace), context}});
   reservation->place = reservations_.begin();
@@ -292,9 +292,13 @@ void KeyQueues::on_get(Queue& queue, size_t arrived, const msg::GetDone& done) {
 void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
                               size_t* reply_bytes) {
   const std::vector<KeyStep>& steps = waiting.operation.steps;
-  if (steps.size() == 1 && steps[0].is_plain()) {
+  if (steps.size() == 1 && steps[0].is_plain() && is_possible_key(steps[0].arguments[1])) {
     const uint64_t writes = state.writes;
-    if (steps[0].command->writes) renew_tag(&state);
+    if (steps[0].command->writes) {
+      renew_tag(&state);
+    } else {
+      waiting.outcome.lookups.count(state);
+    }
     Reply reply = steps[0].command->run(state, steps[0].arguments);
     cut_expiry(&state);
     *reply_bytes += reply.bytes();
@@ -307,8 +311,10 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   const std::string key(queue.key());
   KeyState absent = empty_state(queue.keyspace());
   absent.now = state.now;
-  KeySet keys(std::move(absent),
-              {waiting.operation.has_script(), thresholds.redis_transaction_keys});
+  ScriptTimes times(script_clock_);
+  KeySet keys(std::move(absent), {.may_guess = waiting.operation.has_script(),
+                                  .keys_max = thresholds.redis_transaction_keys,
+                                  .times = &times});
   keys.add(key, std::exchange(state, {}), true);
   keys.begin_undo();
   waiting.outcome = run_steps(waiting.operation, keys, link_, reply_bytes);
@@ -405,7 +411,7 @@ void KeyQueues::on_put(Queue& queue, const msg::PutDone& done) {
   } else if (done.answer != Answer::ok) {
     shorten_batch(queue, count_failed(queue, queue.batch, done.answer));
     if (!KV_PLANTED(repeat_unknown_puts))
-      fail_batch(queue, cluster_error(done.answer, done.detail));
+      fail_batch(queue, cluster_error(done.answer, done.detail, Limit::value_bytes));
   } else {
     finish_batch(queue, version_in(done.context).value_or(Version()));
     return go_on(queue, queue.streak.next_pause(now, kYieldTime));
@@ -451,8 +457,7 @@ void KeyQueues::fail_batch(Queue& queue, const Reply& error) {
       writers.insert(each.operation.connection);
       each.operation.done({.failure = error});
     } else if (writers.contains(each.operation.connection)) {
-      each.operation.done(
-          {.failure = cluster_error(Answer::unavailable, "a later write to the key has failed")});
+      each.operation.done({.failure = unavailable_error("a later write to the key has failed")});
     } else {
       each.outcome = {};
       again.push_back(std::move(each));

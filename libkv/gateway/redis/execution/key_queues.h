@@ -77,11 +77,12 @@ class KeyQueues {
 
   bool is_idle() const { return queues_.empty() && reservations_.empty() && bulks_.is_idle(); }
   size_t held_bytes() const { return tasks_.held_bytes(); }
-  const RequestCounters& counters() const { return counters_; }
+  auto& counters(this auto& self) { return self.counters_; }
   /// Counts the collections that were read and had to be decoded.
   uint64_t decodes() const { return decoded_.misses(); }
   /// The state of a key that does not exist.
   KeyState empty_state(std::string_view keyspace);
+  ScriptClock& script_clock() { return script_clock_; }
   ScanCursors& cursors() { return cursors_; }
   PartedFlushes& flushes() { return flushes_; }
 
@@ -178,6 +179,7 @@ class KeyQueues {
   DecodedValues decoded_;
   WorkBudget list_memory_;
   ScanCursors cursors_;
+  ScriptClock script_clock_{link_};
   RequestCounters counters_;
 };
 

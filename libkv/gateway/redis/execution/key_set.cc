@@ -25,6 +25,7 @@ uint64_t KeySet::writes() const {
 
 /// Returns null if the key cannot be used.
 KeySet::Entry* KeySet::find(const std::string& key, Need need) {
+  if (!is_possible_key(key)) return &(impossible_ = {absent_});
   auto found = entries_.find(key);
   if (found == entries_.end()) {
     if (!options_.may_guess || (need == Need::optional && !options_.takes_optional_keys))
@@ -72,7 +73,8 @@ std::vector<std::string> KeySet::wanted_keys(bool with_unused) const {
 Reply KeySet::refusal() {
   ++refusals_;
   if (options_.may_guess) return too_many_keys_error(options_.keys_max);
-  return limit_error("Script attempted to access a key that is not its KEYS[1]");
+  return limit_error(Limit::transaction_keys,
+                     "Script attempted to access a key that is not its KEYS[1]");
 }
 
 Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need need) {
@@ -84,6 +86,7 @@ Reply KeySet::run(const KeyCommand& command, const Arguments& arguments, Need ne
 Reply KeySet::delete_keys(const KeyCommand& command, const Arguments& arguments) {
   int64_t count = 0;
   for (const std::string& key : std::span(arguments).subspan(1)) {
+    if (!is_possible_key(key)) continue;
     if (entries_.contains(key)) {
       Reply deleted = run_on_entries(command, {arguments[0], key}, Need::required);
       count += deleted.number;
@@ -110,11 +113,14 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
     Entry* entry = find(arguments[position], need);
     if (entry == nullptr) return refusal();
     if (reads_values) need_value(entry);
-    if (lists_tags) listed_tags_.insert(arguments[position]);
+    if (lists_tags && entry != &impossible_) listed_tags_.insert(arguments[position]);
     entries.push_back(entry);
     states.push_back(&entry->state);
   }
-  if (!command.writes) return run_on_states(command, arguments, states);
+  if (!command.writes) {
+    for (const KeyState* state : states) lookups_.count(*state);
+    return run_on_states(command, arguments, states);
+  }
   for (Entry* entry : entries) save(entry);
   if (command.spread == KeySpread::one) renew_tag(states[0]);
   Reply reply = run_on_states(command, arguments, states);
@@ -155,7 +161,7 @@ Reply KeySet::list(const Arguments& arguments) {
   has_listed_ = true;
   if (!options_.may_guess) {
     ++refusals_;
-    return limit_error("Script attempted to list keys");
+    return limit_error(Limit::transaction_keys, "Script attempted to list keys");
   }
   KeyListings::Writes writes{[this](const std::string& key) {
     const auto found = entries_.find(key);

@@ -16,6 +16,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/gateway/redis/commands/key_commands.h"
 #include "libkv/gateway/redis/execution/key_listings.h"
+#include "libkv/gateway/redis/execution/script_times.h"
 
 namespace kv::redis {
 
@@ -28,6 +29,13 @@ enum class Need : uint8_t {
 
 using KeyExistence = std::map<std::string, bool>;
 
+/// Counts the keys that reads have found, and those that they have not, as INFO shows them.
+struct Lookups {
+  uint64_t hits = 0, misses = 0;
+
+  void count(const KeyState& key) { ++(key.exists() ? hits : misses); }
+};
+
 class KeySet {
  public:
   struct Options {
@@ -39,6 +47,7 @@ class KeySet {
     const KeyExistence* unread_keys = nullptr;
     size_t unread_bytes_max = 0;
     KeyListings* listings = nullptr;
+    ScriptTimes* times = nullptr;  ///< If null, TIME returns the time of `absent`.
   };
   /// `absent` is the state of a key that does not exist.
   KeySet(KeyState absent, const Options& options) : absent_(std::move(absent)), options_(options) {}
@@ -65,6 +74,10 @@ class KeySet {
 
   /// Runs a command on all of its keys. REQUIRES: check_arguments().
   Reply run(const KeyCommand& command, const Arguments& arguments, Need need = Need::required);
+  /// Returns the time for one script.
+  WallTime take_time() { return options_.times != nullptr ? options_.times->next() : absent_.now; }
+  /// Returns the lookups of the commands that only read, since the last call.
+  Lookups take_lookups() { return std::exchange(lookups_, {}); }
   /// Runs SCAN or KEYS. REQUIRES: it has the right number of arguments.
   Reply list(const Arguments& arguments);
 
@@ -121,6 +134,8 @@ class KeySet {
   const KeyState absent_;
   const Options options_;
   std::map<std::string, Entry> entries_;
+  Entry impossible_;  // It stands for each key that kv cannot store, and is always missing.
+  Lookups lookups_;
   size_t declared_ = 0, unread_bytes_ = 0, written_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.
   std::set<std::string> unread_deletes_, listed_tags_;

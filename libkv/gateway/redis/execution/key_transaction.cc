@@ -10,6 +10,7 @@
 namespace kv::redis {
 
 void KeyTransaction::fail_overdue(Instant now, bool lacks_memory) {
+  release_hold();
   while (!is_finished() && deadline() <= now)
     finish_first(
         {.failure = conflicts_ == 0 || lacks_memory
@@ -54,6 +55,8 @@ bool KeyTransaction::take_list_memory(size_t bytes) {
 void KeyTransaction::begin_round(Duration waited, RoundCallbacks callbacks) {
   round_ = std::move(callbacks);
   round_began_ = context_.link.now();
+  if (const auto records = std::exchange(first_.kept_snapshot, std::nullopt))
+    return run_on(*records);
   if (first_.listings)
     if (auto request = first_.listings->next_request()) return list_keys(std::move(*request));
   keys_ = first_.deletes_unread ? std::vector<std::string>() : declared_;
@@ -69,6 +72,7 @@ void KeyTransaction::list_keys(msg::ClientScan request) {
     const auto& page = std::get<msg::ScanDone>(reply);
     if (page.answer != Answer::ok) return refuse(cluster_error(page.answer, page.detail));
     if (!take_list_memory(first_.listings->take(page))) return refuse(list_too_large_error());
+    first_.times->on_new_data();
     waiting_.front().deadline += context_.link.now() - round_began_;
     end_round();
   });
@@ -112,7 +116,9 @@ bool KeyTransaction::reads_less() {
 
 void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
   if (snapshot.answer == Answer::invalid)
-    return reads_less() ? end_round() : refuse(cluster_error(snapshot.answer, snapshot.detail));
+    return reads_less()
+               ? end_round()
+               : refuse(cluster_error(snapshot.answer, snapshot.detail, Limit::transaction_bytes));
   if (snapshot.answer != Answer::ok) {
     const Answer answer =
         snapshot.answer == Answer::unknown ? Answer::unavailable : snapshot.answer;
@@ -123,6 +129,7 @@ void KeyTransaction::on_snapshot(const msg::PutDone& snapshot) {
   }
   if (snapshot.records.size() != keys_.size())
     return refuse(Reply::error("ERR the cluster's snapshot lacks a key"));
+  if (first_.times) first_.times->on_new_data();
   run_on(snapshot.records);
 }
 
@@ -142,11 +149,12 @@ std::optional<Reply> KeyTransaction::load_keys(const std::vector<msg::KeyRecord>
 }
 
 void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
-  // A script may make the name of a key from the time or by chance. It must find the same again.
-  if (!std::exchange(first_.repeats_run, false) && !first_.deletes_unread) {
-    absent_.now = context_.link.wall();
+  // A script may make the name of a key by chance. It must find the same again.
+  if (!std::exchange(first_.repeats_run, false) && !first_.deletes_unread)
     seed_ = absent_.random->next();
-  }
+  absent_.now = context_.link.wall();
+  ScriptTimes& times = first_.times ? *first_.times : first_.times.emplace(context_.clock);
+  times.rewind();
   Random random(seed_);
   KeyState absent = absent_;
   absent.random = &random;
@@ -155,7 +163,7 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
   KeySet keys(std::move(absent),
               {true, thresholds.redis_transaction_keys, first_.takes_optional_keys,
                first_.deletes_unread ? &first_.existence : nullptr,
-               context_.list_memory.bytes_max(), first_.listings.get()});
+               context_.list_memory.bytes_max(), first_.listings.get(), &times});
   KeyVersions versions;
   if (const auto error = load_keys(records, &keys, &versions)) return refuse(*error);
   run_batch(keys, versions);
@@ -163,6 +171,14 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     if (Value value = keys.take_unchanged(keys_[i]); is_collection(value))
       context_.decoded.keep(keyspace_ + '\0' + keys_[i], stored_value_of(records[i].record),
                             std::move(value));
+  const Duration round = context_.link.now() - round_began_;
+  if (keys.has_guessed() && times.was_asked() && batch_.size() == 1 &&
+      ++first_.guesses_with_time == 2) {
+    times.plan(2 * round);
+    batch_.clear();
+    first_.repeats_run = runs_singly_ = true;
+    return run_on(records);
+  }
   // A run that lists keys fails anyway, so its listing need not be fetched.
   const bool is_futile =
       batch_.size() == 1 && first().is_run && keys.has_listed() && batch_[0].failure;
@@ -182,6 +198,11 @@ void KeyTransaction::run_on(const std::vector<msg::KeyRecord>& records) {
     return end_round();
   }
   if (const std::optional<Reply> failure = batch_.back().failure) return refuse(*failure);
+  if (const Duration pause = times.time_to_wait(); pause > Duration()) {
+    first_.kept_snapshot = records;
+    first_.repeats_run = true;
+    return end_round(pause);
+  }
   const auto is_known = [this](const std::string& key) { return first_.existence.contains(key); };
   if (!std::ranges::all_of(keys.unread_deletes(), is_known)) return probe_deletes(keys, records);
   commit(keys, versions);
@@ -272,7 +293,9 @@ std::optional<Reply> KeyTransaction::describe_commit(KeySet& keys, const KeyVers
   if (first_.deleted || !keys.unread_deletes().empty()) add_flush_mark(request);
   const Status fits = check_transaction(*request, absent_.stored_bytes_max);
   if (fits) return std::nullopt;
-  return cluster_error(Answer::invalid, "nothing was changed, because " + fits.error().what);
+  const bool has_too_many = request->keys.size() > limits::transaction_keys_max;
+  return limit_error(has_too_many ? Limit::transaction_keys : Limit::transaction_bytes,
+                     "nothing was changed, because " + fits.error().what);
 }
 
 void KeyTransaction::add_flush_mark(msg::ClientTxn* request) const {
@@ -368,7 +391,7 @@ void KeyTransaction::on_commit(const msg::PutDone& done) {
         backoff_.next_pause(round, std::min<Duration>(round, 100ms), *absent_.random);
     return end_round(++conflicts_ > 1 ? pause : Duration());
   }
-  const Reply error = cluster_error(done.answer, done.detail);
+  const Reply error = cluster_error(done.answer, done.detail, Limit::transaction_bytes);
   if (done.answer == Answer::denied || done.answer == Answer::invalid) return refuse(error);
   keep_for_retry(done.answer);
   for (KeyOutcome& outcome : batch_)
@@ -405,24 +428,27 @@ void KeyTransaction::finish_first(KeyOutcome outcome) {
   if (first_.deleted && !outcome.replies.empty() && limit_of(outcome.replies[0]))
     outcome.failure = outcome.replies[0];
   if (outcome.failure && first_.deleted)
-    outcome.failure = Reply::error(
-        "UNKNOWN only some of the script's keys may have been deleted: " + outcome.failure->text);
+    outcome.failure = unknown_error("only some of the script's keys may have been deleted: " +
+                                    outcome.failure->text);
   operation.done(std::move(outcome));
   waiting_.pop_front();
   first_ = {};
 }
 
+void KeyTransaction::release_hold() {
+  if (hold_ == PutId()) return;
+  msg::ClientTxn release;
+  release.keyspace = keyspace_;
+  release.continues = std::exchange(hold_, {});
+  for (const std::string& key : keys_)
+    release.keys.push_back({SharedBytes::copy_of(key), msg::TxnAction::check});
+  // If this fails, the hold ends with its patience.
+  context_.link.send(std::move(release), [](const ClientReply&) {});
+}
+
 void KeyTransaction::end_round(Duration pause) {
   batch_.clear();
-  if (hold_ != PutId()) {
-    msg::ClientTxn release;
-    release.keyspace = keyspace_;
-    release.continues = std::exchange(hold_, {});
-    for (const std::string& key : keys_)
-      release.keys.push_back({SharedBytes::copy_of(key), msg::TxnAction::check});
-    // If this fails, the hold ends with its patience.
-    context_.link.send(std::move(release), [](const ClientReply&) {});
-  }
+  if (!first_.kept_snapshot) release_hold();
   std::exchange(round_.on_end, nullptr)(pause);
 }
 

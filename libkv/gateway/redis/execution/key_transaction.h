@@ -11,6 +11,8 @@
 //   run one at a time.
 // - Operations that only overwrite keys need no snapshot.
 // - After a conflict the snapshot is a hold (msg::ClientTxn), so busy keys cannot starve a script.
+// - A script that builds key names from TIME may pause between snapshot and commit
+// (script_times.h).
 // - If the values are too large together, only those that a run has needed are read.
 // - In a cache, a script may delete more keys than a transaction has (parted_flush.h).
 //
@@ -43,6 +45,7 @@ class KeyTransaction {
     DecodedValues& decoded;
     WorkBudget& list_memory;  ///< For the keys that scripts list, or delete unread.
     PartedFlushes& flushes;
+    ScriptClock& clock;
   };
   /// `keys` has all that its operations name or watch, sorted and each once. `absent` is the state
   /// of a key that does not exist.
@@ -86,6 +89,10 @@ class KeyTransaction {
   struct Progress {
     std::vector<std::string> undeclared, claims;
     bool repeats_run = false, keeps_unused_keys = true, takes_optional_keys = true;
+    std::optional<ScriptTimes> times;
+    unsigned guesses_with_time = 0;  ///< The runs that have called TIME, and needed other keys.
+    /// The snapshot and the hold are kept while it waits for its planned time.
+    std::optional<std::vector<msg::KeyRecord>> kept_snapshot;
     bool probes = false;  ///< Only the keys in `needed_values` are read.
     std::set<std::string> needed_values;
     bool deletes_unread = false;
@@ -126,6 +133,7 @@ class KeyTransaction {
   void refuse(const Reply& error);
   void finish_batch();
   void finish_first(KeyOutcome outcome);
+  void release_hold();
   void end_round(Duration pause = {});
 
   const std::string keyspace_;

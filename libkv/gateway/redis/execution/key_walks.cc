@@ -37,7 +37,7 @@ void delete_from(Walk walk, const std::string& from, std::vector<std::string> ot
     const auto go_on = [walk, others, more = page.more,
                         next = page.next](const std::optional<Reply>& failure) {
       if (failure)
-        return walk.respond(Reply::error("UNKNOWN only some keys were deleted: " + failure->text));
+        return walk.respond(unknown_error("only some keys were deleted: " + failure->text));
       if (more) return delete_from(walk, next, others);
       if (others.empty()) return walk.respond(Reply::ok());
       Walk further = walk;
@@ -87,7 +87,8 @@ void list_keys(const Walk& walk, const std::string& pattern) {
                for (const msg::KeyRecord& found : page.records)
                  if (is_wanted(found, compiled, {}))
                    *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
-               if (*bytes > kReplyBytesMax) return limit_error("too many keys match: use SCAN");
+               if (*bytes > kReplyBytesMax)
+                 return limit_error(Limit::reply, "too many keys match: use SCAN");
                return page.more ? std::nullopt : std::optional(std::move(*keys));
              });
 }

@@ -40,6 +40,7 @@ class ScanCursors {
     const RecentTexts::Text position = positions_.find(std::to_string(*cursor));
     if (!position || !position->starts_with(keyspace + '\0'))
       return limit_error(
+          Limit::cursor,
           "invalid cursor: it is old, or of another gateway or database; begin again with 0");
     *from = std::max(*from, position->substr(keyspace.size() + 1));
     return std::nullopt;

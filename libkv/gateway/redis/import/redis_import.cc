@@ -180,7 +180,8 @@ class Import {
       found.size = static_cast<size_t>(size->integer);
     }
     std::erase_if(*keys, [this](const Found& found) {
-      const bool fits = !check_key(found.key) && found.size <= session_.settings().value_bytes_max;
+      const bool fits =
+          is_possible_key(found.key) && found.size <= session_.settings().value_bytes_max;
       if (!fits) leave_oversized(found);
       return !fits;
     });
@@ -248,7 +249,7 @@ class Import {
   void leave_oversized(const Found& found) {
     if (leave("over a limit"))
       messages_.say(found.key,
-                    check_key(found.key)
+                    !is_possible_key(found.key)
                         ? "is left behind: a key must have 1 to 1024 bytes"
                         : "is left behind: its value is over value_bytes_max, which is " +
                               format_size(session_.settings().value_bytes_max));

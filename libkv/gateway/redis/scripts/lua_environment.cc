@@ -151,7 +151,7 @@ int return_failure(lua_State* lua) {
 }
 
 int return_compiled(lua_State* lua, BytesView text, const char* name) {
-  if (text.size() > kScriptBytesMax) raise_error_table(lua, kScriptTooLarge);
+  if (text.size() > kScriptBytesMax) raise_script_too_large(lua);
   return load_text(lua, text, name) == 0 ? 1 : return_failure(lua);
 }
 

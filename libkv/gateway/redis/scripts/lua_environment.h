@@ -43,6 +43,9 @@ void open_environment(lua_State* lua, lua_CFunction open_redis, uint64_t seed);
 /// can be called only if the environment is open.
 int load_text(lua_State* lua, BytesView text, const char* name);
 
+/// The sandbox defines this, since it must know the error's cause.
+[[noreturn]] void raise_script_too_large(lua_State* lua);
+
 /// Returns true if the running C function was called directly by pcall().
 bool is_called_by_pcall(lua_State* lua);
 

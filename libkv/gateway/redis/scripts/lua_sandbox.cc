@@ -42,12 +42,18 @@ int64_t instructions_max(const ScriptBounds& bounds) {
   return bounds.time / 1ms * kInstructionsPerMillisecond;
 }
 
-std::string bound_text(Bound bound, const ScriptBounds& bounds) {
-  if (bound == Bound::time) return std::to_string(bounds.time / 1ms) + " ms of processor time";
+Reply bound_error(Bound bound, const ScriptBounds& bounds) {
+  const auto error = [](Limit limit, const std::string& amount) {
+    return limit_error(limit, "the script was stopped at its limit of " + amount +
+                                  ", and has changed nothing: see LIMITS in kv-redis(8)");
+  };
+  if (bound == Bound::time)
+    return error(Limit::script_time, std::to_string(bounds.time / 1ms) + " ms of processor time");
   if (bound == Bound::instructions)
-    return std::to_string(instructions_max(bounds)) + " instructions";
-  if (bound == Bound::memory) return std::to_string(bounds.bytes >> 20) + "MiB of memory";
-  return "32 levels or 32MiB in its reply";
+    return error(Limit::script_time, std::to_string(instructions_max(bounds)) + " instructions");
+  if (bound == Bound::memory)
+    return error(Limit::memory, std::to_string(bounds.bytes >> 20) + "MiB of memory");
+  return error(Limit::reply, "32 levels or 32MiB in its reply");
 }
 
 /// Precedes each of Lua's allocations, so that all can be freed without running Lua again.
@@ -60,7 +66,7 @@ struct ScriptRun {
   const ScriptCall* call = nullptr;
   KeySet* keys = nullptr;  ///< Null if the script is only compiled.
   BytesView code;          ///< The source without its header.
-  bool is_read_only = false, has_written = false;
+  bool is_read_only = false;
   bool uses_resp3 = false;  ///< Set by redis.setresp().
 
   lua_State* lua = nullptr;
@@ -73,6 +79,8 @@ struct ScriptRun {
 
   Arguments arguments;  ///< Of the present redis.call().
   Reply called;         ///< Its reply.
+  Reply refusal;        ///< The latest error that it got, and that Redis would not have returned.
+  std::optional<WallTime> time;  ///< The reply of TIME.
   bool catches_errors = false;
   std::string text;
   std::string failed_at;  ///< The chunk and the line that have raised an uncaught error.
@@ -191,10 +199,8 @@ Reply call_keyless_command(ScriptRun& run, const std::string& name) {
   if (name == "echo") return count == 2 ? Reply::bulk(run.arguments[1]) : wrong_count_error();
   if (name == "time") {
     if (count != 1) return wrong_count_error();
-    // TRYAGAIN would make libraries repeat what the script has written before.
-    if (run.keys->absent().now == WallTime() && run.has_written)
-      return Reply::error("ERR the cluster's time is disputed: see kv-status");
-    return time_reply(run.keys->absent().now);
+    if (!run.time) run.time = run.keys->take_time();
+    return time_reply(*run.time);
   }
   // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
   if (name == "publish" || name == "spublish") {
@@ -215,7 +221,6 @@ Reply call_command(ScriptRun& run) {
   if (!has_arity(command->arity, run.arguments.size())) return wrong_count_error();
   if (command->writes && run.is_read_only) return read_only_error();
   if (auto error = check_arguments(*command, run.arguments)) return *error;
-  run.has_written = run.has_written || command->writes;
   return run.keys->run(*command, run.arguments,
                        run.catches_errors ? Need::optional : Need::required);
 }
@@ -243,7 +248,8 @@ Reply call_with_stack(lua_State* lua, ScriptRun& run) {
     else
       run.arguments.emplace_back(bytes_at(lua, i));
     bytes += sizeof(std::string) + run.arguments.back().size();
-    if (bytes > run.call->bounds.bytes) return limit_error("the command's arguments are too large");
+    if (bytes > run.call->bounds.bytes)
+      return limit_error(Limit::memory, "the command's arguments are too large");
   }
   return call_command(run);
 }
@@ -326,7 +332,10 @@ int redis_call(lua_State* lua) {
     push_error_table(lua, "ERR Lua redis lib command arguments must be strings or integers");
   } else {
     running->catches_errors = is_called_by_pcall(lua);
-    uninterrupted_by_timer([lua] { running->called = call_with_stack(lua, *running); });
+    uninterrupted_by_timer([lua] {
+      running->called = call_with_stack(lua, *running);
+      if (running->called.cause != Cause::none) running->refusal = running->called;
+    });
     lua_settop(lua, 0);
     push_reply(lua, running->called);
     if (!running->called.is_error()) return 1;
@@ -541,18 +550,11 @@ void run_within_bounds() {
   may_escape = 0;
 }
 
-Reply reply_to(ScriptRun& run) {
-  if (run.exceeded != Bound::none)
-    return limit_error("the script was stopped at its limit of " +
-                       bound_text(run.exceeded, run.call->bounds) +
-                       ", and has changed nothing: see LIMITS in kv-redis(8)");
-  if (limit_of(run.result)) {
-    // A script may have caught a refusal, and raised its text again.
-    if (run.result.text.starts_with("ERR ")) return limit_error(run.result.text.substr(4));
-  } else if (!run.failed_at.empty()) {
-    run.result.text += " script: " + sha1_hex(run.call->source) + ", on " + run.failed_at + ".";
-  }
-  return std::move(run.result);
+/// Returns the error with which the script is undone, or nothing.
+std::optional<Reply> failure_of(const ScriptRun& run) {
+  if (run.exceeded != Bound::none) return bound_error(run.exceeded, run.call->bounds);
+  if (run.result.is_error() && run.refusal.is_error()) return run.refusal;
+  return std::nullopt;
 }
 
 Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
@@ -566,7 +568,6 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   run->code = call.source.substr(header.size);
   run->is_read_only = call.is_read_only || header.forbids_writes;
   if (keys != nullptr) keys->begin_undo();
-  const uint64_t refusals = keys != nullptr ? keys->refusals() : 0;
   running = run.get();
   time_is_over = 0;
   set_timer(call.bounds.time);
@@ -575,13 +576,24 @@ Reply run_in_sandbox(const ScriptCall& call, KeySet* keys) {
   running = nullptr;
   for (Block* block = run->blocks.next; block != &run->blocks;)
     std::free(std::exchange(block, block->next));
-  if (keys != nullptr)
-    keys->end_undo(run->exceeded != Bound::none || limit_of(run->result).has_value() ||
-                   (run->result.is_error() && keys->refusals() > refusals));
-  return reply_to(*run);
+  std::optional<Reply> failure = failure_of(*run);
+  if (keys != nullptr) keys->end_undo(failure.has_value());
+  if (failure) return std::move(*failure);
+  if (!run->failed_at.empty())
+    run->result.text += " script: " + sha1_hex(call.source) + ", on " + run->failed_at + ".";
+  return std::move(run->result);
 }
 
 }  // namespace
+
+Reply script_too_large_error() {
+  return limit_error(Limit::request, "a script has at most 1MiB");
+}
+
+void raise_script_too_large(lua_State* lua) {
+  uninterrupted_by_timer([] { running->refusal = script_too_large_error(); });
+  raise_error_table(lua, running->refusal.text);
+}
 
 Reply run_script(const ScriptCall& call, KeySet& keys) {
   return run_in_sandbox(call, &keys);

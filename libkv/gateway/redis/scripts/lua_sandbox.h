@@ -3,8 +3,9 @@
 // A script has no files, processes, modules, bytecode or debug library (lua_environment.h). It is
 // stopped at a bound on its instructions, its memory, its reply, or its processor time; the last
 // covers library functions, such as a pattern match, in which no instructions are counted. The
-// script cannot catch that, and what it has written is undone. So are the writes of one that fails
-// for any other limit that Redis does not have.
+// script cannot catch that, and what it has written is undone. A script can catch the
+// gateway's other errors, such as those of limits. But if it then ends with any error, it is
+// undone, too, and its reply is the gateway's error.
 //
 // Only one thread of a process may run scripts, since the time bound uses a signal.
 #pragma once
@@ -15,9 +16,9 @@
 
 namespace kv::redis {
 
-/// The limit on a script's text, and on any text that it compiles, and the error beyond it.
+/// The limit on a script's text, and on any text that it compiles.
 inline constexpr size_t kScriptBytesMax = 1U << 20;
-inline constexpr const char* kScriptTooLarge = "LIMIT a script has at most 1MiB";
+Reply script_too_large_error();
 
 struct ScriptBounds {
   Duration time = 2s;  ///< Of the processor. It also sets the number of instructions.

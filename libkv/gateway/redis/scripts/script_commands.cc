@@ -16,7 +16,7 @@ Reply scripts_are_off() {
 
 /// Returns the script's hash, or an error.
 Reply load_script(const std::string& source, SharedState& shared) {
-  if (source.size() > kScriptBytesMax) return Reply::error(kScriptTooLarge);
+  if (source.size() > kScriptBytesMax) return script_too_large_error();
   const std::string hash = sha1_hex(source);
   if (!shared.scripts.find(hash)) {
     if (auto error = check_script(source)) return *error;
@@ -33,8 +33,6 @@ std::optional<Reply> take_keys(const Arguments& arguments, ScriptCall* call) {
     return Reply::error("ERR Number of keys can't be greater than number of args");
   call->keys.assign(arguments.begin() + 3, arguments.begin() + 3 + *count);
   call->values.assign(arguments.begin() + 3 + *count, arguments.end());
-  for (const std::string& key : call->keys)
-    if (auto error = check_key(key)) return error;
   return std::nullopt;
 }
 
@@ -62,7 +60,8 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_us
                     &link = shared.link](KeySet& keys) {
     if (*has_run || !spent) return run_script(call, keys);
     if (*spent > kTransactionScriptTimeMax)
-      return limit_error("the script was not run: those of this transaction have taken 1 s");
+      return limit_error(Limit::transaction_time,
+                         "the script was not run: those of this transaction have taken 1 s");
     const Duration used_before = link.processor_time();
     Reply reply = run_script(call, keys);
     *has_run = true;
@@ -71,7 +70,8 @@ JobPart script_part(const Arguments& arguments, SharedState& shared, bool may_us
   };
   JobPart part;
   if (!may_use_keys) {
-    KeySet none(shared.queues.empty_state({}), {});
+    ScriptTimes times(shared.queues.script_clock());
+    KeySet none(shared.queues.empty_state({}), {.times = &times});
     part.reply = run(none);
   } else {
     part.steps.push_back({.arguments = {declared.begin(), declared.end()}, .script = run});

@@ -154,7 +154,7 @@ TEST_F(FrameworkTest, RefusalsForLimitsHaveTheirCodeAndAreCounted) {
   EXPECT_EQ(run("incr " + long_key + "\nsetrange a 2000000 x\nkeys " + long_key + "\nscan 7"),
             "-LIMIT -LIMIT -LIMIT -LIMIT");
   EXPECT_EQ(
-      run("eval \"local _, text = pcall(redis.call, 'get', ARGV[1]) error(text)\" 0 " + long_key),
+      run("eval \"local _, text = pcall(redis.call, 'incr', ARGV[1]) error(text)\" 0 " + long_key),
       "-LIMIT");
   EXPECT_EQ(run("multi\nsetrange a 2000000 x\nexec"), "+OK +QUEUED *1 -LIMIT");
   EXPECT_EQ(run("eval \"for i = 1, 1025 do redis.call('incr', i) end\" 0"), "-LIMIT");

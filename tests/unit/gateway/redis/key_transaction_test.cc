@@ -152,7 +152,7 @@ TEST_F(KeyTransactionTest, AScriptFollowsUndeclaredKeysAndTakesEffectOnce) {
 TEST_F(KeyTransactionTest, AScriptMayNameAKeyByTheTimeAndByChance) {
   EXPECT_EQ(run("eval \"return redis.call('incr', redis.call('time')[2] .. math.random())\" 0"),
             ":1");
-  EXPECT_EQ(shared_.queues.counters().snapshots, 1u);
+  EXPECT_EQ(shared_.queues.counters().snapshots, 2u) << "the second is for its planned time";
 }
 
 TEST_F(KeyTransactionTest, AScriptWithTooManyKeysChangesNothing) {
@@ -200,8 +200,8 @@ TEST_F(KeyTransactionTest, AScriptOrTransactionThatMeetsASizeLimitIsUndone) {
     EXPECT_EQ(run(script + rest), "-LIMIT") << rest;
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before) << rest;
   }
-  for (const std::string& second : {"rpush to " + element, "eval return 1 " + element,
-                                    "eval \"redis.call('set', ARGV[1], 1)\" 0 " + element}) {
+  for (const std::string& second :
+       {"rpush to " + element, "eval \"redis.call('set', ARGV[1], 1)\" 0 " + element}) {
     EXPECT_EQ(run("watch from\nmulti\nlpop from\n" + second + "\nexec").substr(0, 40),
               "+OK +OK +QUEUED +QUEUED *2 -LIMIT -LIMIT");
     EXPECT_TRUE(std::exchange(cluster_.values, before) == before);

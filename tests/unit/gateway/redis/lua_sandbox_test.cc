@@ -148,8 +148,9 @@ TEST_F(LuaSandboxTest, TheNameOfAChunkSurvivesACollection) {
 }
 
 TEST_F(LuaSandboxTest, AChunkIsTooShortToOverflowTheDelimiterOfALongString) {
-  EXPECT_TRUE(fails("loadstring('return [' .. ('='):rep(2^20))", kScriptTooLarge));
-  EXPECT_TRUE(fails("local s = ('='):rep(2^16) load(function() return s end)", kScriptTooLarge));
+  EXPECT_TRUE(fails("loadstring('return [' .. ('='):rep(2^20))", script_too_large_error().text));
+  EXPECT_TRUE(fails("local s = ('='):rep(2^16) load(function() return s end)",
+                    script_too_large_error().text));
 }
 
 TEST_F(LuaSandboxTest, TheCountOfUnpackDoesNotOverflow) {

@@ -12,8 +12,11 @@ std::vector<Arguments> parse_in_pieces(BytesView bytes, size_t piece_bytes) {
   for (size_t at = 0; at < bytes.size(); at += piece_bytes)
     for (BytesView piece = bytes.substr(at, piece_bytes); !piece.empty();) {
       const auto parsed = parser.next(&piece, {200, 4});
-      if (!parsed) commands.push_back({parsed.error().what});
-      if (!parsed) return commands;
+      if (!parsed) {
+        const bool is_limit = parsed.error().code == ErrorCode::size_limit;
+        commands.push_back({(is_limit ? "LIMIT " : "") + parsed.error().what});
+        return commands;
+      }
       if (*parsed) commands.push_back(parsed->value());
     }
   return commands;
