@@ -20,8 +20,10 @@ kv_sim_world_dep = declare_dependency(link_with: kv_sim_world, include_directori
 # kv-redis and its clients. They are a library so that they compile beside the rest.
 kv_sim_redis = static_library('kv_sim_redis', files(
     'redis_cache_workload.cc',
+    'redis_reconnection.cc',
     'redis_requests.cc',
     'redis_scenario.cc',
+    'redis_time_workload.cc',
     'redis_workload.cc',
     'sim_gateway.cc',
   ), include_directories: root, dependencies: libkv_headers)
@@ -136,6 +138,8 @@ runs += [['lowering-after-refill', 973170978, 1, 1, 30, ['--world', 'relocated_b
 runs += [['damaged-hints', 433, 1, 1, 1, ['--world', 'interruptions']]]
 # A wiped member leaves, and its disk is too full for the verdict on its start.
 runs += [['full-before-verdict', 519, 1, 1, 1, ['--world', 'interruptions']]]
+# A member leaves with a full disk, and cannot repair its damage.
+runs += [['full-and-damaged', 843, 1, 1, 1, ['--world', 'interruptions']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

@@ -44,7 +44,7 @@ RedisPipeline RedisCacheWorkload::store(size_t tag, const std::string& entry, In
         {"eval", "redis.call('set', KEYS[1], ARGV[1]) return redis.call('sadd', KEYS[2], KEYS[1])",
          "2", entry, tag_name(tag), value}};
   pipeline.on_replies = [this, &store, now](const std::vector<TimedReply>& replies) {
-    const auto& [reply, at, may_be_split] = replies.back();
+    const auto& [reply, at, may_be_split, gateway] = replies.back();
     const RedisOutcome outcome = check_outcome(reply.items.empty() ? reply : reply.items[0]);
     if (outcome == RedisOutcome::done) {
       store.ended = std::min(store.ended, at);
@@ -62,7 +62,7 @@ RedisPipeline RedisCacheWorkload::read(const std::string& entry) {
   const auto on_replies = [this, entry, flushed_before = flushed_before_[entry],
                            replaced_before =
                                replaced_before_[entry]](const std::vector<TimedReply>& replies) {
-    const auto& [reply, at, may_be_split] = replies[0];
+    const auto& [reply, at, may_be_split, gateway] = replies[0];
     if (check_outcome(reply) != RedisOutcome::done || reply.kind == redis::Reply::Kind::null)
       return RedisPipeline();
     const auto index = static_cast<size_t>(redis::parse_integer(reply.text).value_or(-1));

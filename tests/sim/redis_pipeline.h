@@ -8,7 +8,6 @@
 
 #include "libkv/base/thresholds.h"
 #include "libkv/gateway/redis/commands/arguments.h"
-#include "libkv/gateway/redis/commands/limit_errors.h"
 #include "libkv/gateway/redis/commands/reply.h"
 
 namespace kv {
@@ -18,6 +17,7 @@ struct TimedReply {
   Instant at{};
   /// The gateway has counted a MULTI or MSET as too large to be atomic since the command was sent.
   bool may_be_split = false;
+  size_t gateway = 0;
 };
 
 /// Commands that are sent together on one connection.
@@ -41,15 +41,24 @@ inline bool has_lost_result(const redis::Reply& reply) {
   return reply.is_error() && reply.text.starts_with("LIMIT the command was carried out");
 }
 
+/// A client has only the text of an error, which tells it the limit.
+inline bool names_limit(const redis::Reply& reply, std::string_view words) {
+  return reply.is_error() && reply.text.starts_with("LIMIT ") && reply.text.contains(words);
+}
+
+inline bool is_value_too_large(const redis::Reply& reply) {
+  return names_limit(reply, "value_bytes_max");
+}
+
 /// `has_limits`: the scenario restricts the keyspace, the size of values or the gateway's memory.
 inline RedisOutcome outcome_of(const redis::Reply& reply, bool has_limits) {
   if (!reply.is_error()) return RedisOutcome::done;
   if (reply.text.starts_with("UNKNOWN ")) return RedisOutcome::unknown;
   if (has_limits && has_lost_result(reply)) return RedisOutcome::unknown;
   if (has_limits && (reply.text.starts_with("OOM ") || reply.text.starts_with("NOPERM ") ||
-                     redis::is_size_error(reply) || redis::limit_of(reply) == redis::Limit::memory))
+                     is_value_too_large(reply) || names_limit(reply, "memory")))
     return RedisOutcome::not_done;
-  if (redis::limit_of(reply) == redis::Limit::transaction_bytes && has_small_transactions())
+  if (names_limit(reply, " bytes for a transaction") && has_small_transactions())
     return RedisOutcome::not_done;
   return reply.text.starts_with("TRYAGAIN ") || reply.text.starts_with("UNAVAILABLE ")
              ? RedisOutcome::not_done

@@ -7,6 +7,8 @@
 
 #include "libkv/base/assert.h"
 #include "tests/sim/redis_cache_workload.h"
+#include "tests/sim/redis_reconnection.h"
+#include "tests/sim/redis_time_workload.h"
 #include "tests/sim/redis_workload.h"
 #include "tests/sim/sim_gateway.h"
 
@@ -45,6 +47,7 @@ struct RedisClient {
   RedisPipeline pipeline = {};
   std::vector<TimedReply> replies = {};
   uint64_t splits_before = 0;  ///< SimGateway::splits() when the pipeline was sent.
+  bool reconnects = false;     ///< It only takes part in a RedisReconnection.
 
   bool is_idle() const { return pipeline.commands.empty(); }
   bool has_all_replies() const { return replies.size() == pipeline.commands.size(); }
@@ -70,7 +73,8 @@ class RedisScenario::Impl {
   void cut_gateway(size_t index);
 
   void begin_later(RedisClient& client);
-  bool connect(RedisClient& client);
+  void reconnect_later();
+  bool connect(RedisClient& client, std::optional<size_t> gateway = {});
   void disconnect(RedisClient& client);
   void send(RedisClient& client, RedisPipeline pipeline);
   void receive(RedisClient& client, BytesView bytes);
@@ -90,7 +94,10 @@ class RedisScenario::Impl {
   const double first_write_factor_ = random_.chance(0.5) ? 0.3 : 1;
   RedisWorkload workload_;
   std::optional<RedisCacheWorkload> cache_workload_;
-  std::deque<RedisClient> clients_;
+  std::optional<RedisTimeWorkload> time_workload_;
+  std::deque<RedisClient>
+      clients_;  // The last two are the connections of the client that reconnects.
+  uint64_t reconnections_ = 0;
   std::vector<std::unique_ptr<SimGateway>> gateways_;  // One that is down is null.
   bool is_finished_ = false;
 };
@@ -111,6 +118,10 @@ RedisScenario::Impl::Impl(SimCluster& cluster, const Options& options)
     cache_workload_.emplace(cluster.history(), random_.next());
   for (size_t i = 0; i < gateways_.size(); ++i) start_gateway(i);
   for (RedisClient& client : clients_) begin_later(client);
+  // Both would break up the races of the other clients, so most runs go without them.
+  if (random_.chance(0.2)) time_workload_.emplace(cluster.history(), random_.next());
+  for (int i = 0; i < 2; ++i) clients_.push_back({.reconnects = true});
+  if (random_.chance(0.2)) reconnect_later();
   if (has_faults_) cluster_.scheduler().after(below(strike_pause_max_), [this] { strike(); });
 }
 
@@ -207,21 +218,39 @@ void RedisScenario::Impl::cut_gateway(size_t index) {
 // Clients.
 
 void RedisScenario::Impl::begin_later(RedisClient& client) {
+  if (client.reconnects) return disconnect(client);
   cluster_.scheduler().after(below(pause_max_), [this, &client] {
     if (is_finished_) return;
     if (!connect(client)) return begin_later(client);
     RedisPipeline pipeline =
-        cache_workload_ && random_.chance(0.8)
+        time_workload_ && random_.chance(0.5) ? time_workload_->next()
+        : cache_workload_ && random_.chance(0.8)
             ? cache_workload_->next(now())
             : workload_.next(now(), client.gateway == 0 ? first_write_factor_ : 1);
     pipeline.commands.empty() ? begin_later(client) : send(client, std::move(pipeline));
   });
 }
 
-/// Returns false if the gateway that it has drawn is down.
-bool RedisScenario::Impl::connect(RedisClient& client) {
+void RedisScenario::Impl::reconnect_later() {
+  cluster_.scheduler().after(below(50ms), [this] {
+    if (is_finished_) return;
+    RedisClient &first = clients_[clients_.size() - 2], &second = clients_.back();
+    if (!first.is_idle() || !second.is_idle() || !connect(first)) return reconnect_later();
+    auto [abandoned, later] = draw_reconnection("n:" + std::to_string(++reconnections_) + ":",
+                                                cluster_.history(), random_);
+    send(first, std::move(abandoned));
+    cluster_.scheduler().after(below(10ms), [this, &first, &second, later] {
+      if (first.connection != 0) gateways_[first.gateway]->end_input(first.connection);
+      if (!is_finished_ && connect(second, first.gateway)) send(second, later);
+      reconnect_later();
+    });
+  });
+}
+
+/// Without a gateway, it draws one. Returns false if that is down.
+bool RedisScenario::Impl::connect(RedisClient& client, std::optional<size_t> gateway) {
   if (client.connection != 0) return true;
-  client.gateway = random_.below(gateways_.size());
+  client.gateway = gateway ? *gateway : random_.below(gateways_.size());
   if (gateways_[client.gateway] == nullptr) return false;
   client.reader.reset(redisReaderCreate());
   client.connection =
@@ -260,7 +289,8 @@ void RedisScenario::Impl::receive(RedisClient& client, BytesView bytes) {
     KV_ASSERT(!client.has_all_replies());
     const bool may_be_split =
         has_small_transactions() && gateways_[client.gateway]->splits() != client.splits_before;
-    client.replies.push_back({reply_from(*static_cast<redisReply*>(parsed)), now(), may_be_split});
+    client.replies.push_back(
+        {reply_from(*static_cast<redisReply*>(parsed)), now(), may_be_split, client.gateway});
     freeReplyObject(parsed);
     if (client.has_all_replies()) end_pipeline_later(client);
   }
@@ -339,6 +369,7 @@ void RedisScenario::Impl::check() {
   finish();
   read_finally([this] { return workload_.next_final_read(now()); });
   if (cache_workload_) read_finally([this] { return cache_workload_->next_final_read(); });
+  if (time_workload_) read_finally([this] { return time_workload_->next_final_script(); });
   workload_.check(cluster_.trace().prints());
   check_listings();
 }

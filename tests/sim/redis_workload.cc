@@ -3,6 +3,7 @@
 #include <bit>
 #include <cstdio>
 #include <map>
+#include <ranges>
 #include <utility>
 
 namespace kv {
@@ -237,9 +238,13 @@ void RedisWorkload::add_each_key(Batch* batch) {
   }
   Request request{Request::Form::each_key};
   request.is_atomic = settings_.keeps_order();
-  request.may_be_split = verb == StepVerb::read
-                             ? has_small_transactions() && !settings_.is_always_atomic
-                             : verb == StepVerb::replace && splits_writes(settings_);
+  // With missing keys between the others, an MGET has more keys than a transaction.
+  if (verb == StepVerb::read && thresholds.redis_transaction_keys <= 64 && random_.chance(0.5))
+    request.fillers = 1 + random_.below(thresholds.redis_transaction_keys);
+  request.may_be_split =
+      verb == StepVerb::read
+          ? !settings_.caches.empty() && (has_small_transactions() || request.fillers > 0)
+          : verb == StepVerb::replace && splits_writes(settings_);
   request.reply_index = batch->commands.size();
   redis::Arguments& command = batch->commands.emplace_back();
   command.emplace_back(verb == StepVerb::read ? "mget" : verb == StepVerb::erase ? "del" : "mset");
@@ -248,6 +253,8 @@ void RedisWorkload::add_each_key(Batch* batch) {
     request.parts.push_back({{step}});
     command.push_back(group.keys.name(key));
     if (verb == StepVerb::replace) command.push_back(group.keys.element(step.element));
+    for (size_t i = 0; i < request.fillers; ++i)
+      command.push_back(group.keys.name(key) + ":" + std::to_string(i));
   }
   batch->requests.push_back(std::move(request));
 }
@@ -380,7 +387,10 @@ RedisOutcome RedisWorkload::take_reply(const Group& group, Request::Part& part,
 void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& timed,
                            uint64_t pipeline) {
   Group& group = *batch.group;
-  const redis::Reply& reply = timed.reply;
+  redis::Reply reply = timed.reply;
+  if (request.fillers > 0)
+    reply.items =
+        std::ranges::to<std::vector>(reply.items | std::views::stride(request.fillers + 1));
   if (!request.watched.empty() && reply.kind == redis::Reply::Kind::null) return;
   const StepVerb first = request.parts[0].steps[0].verb;
   const bool has_items = request.form == Request::Form::multi ||
@@ -407,7 +417,7 @@ void RedisWorkload::record(Batch& batch, Request& request, const TimedReply& tim
       part.steps[0].result = reply.number / 2;
     }
     // Unless a MULTI is atomic on several keys, a value that is too large fails only its command.
-    if (has_items && !reply.is_error() && redis::is_size_error(reply.items[i]) &&
+    if (has_items && !reply.is_error() && is_value_too_large(reply.items[i]) &&
         (!request.is_atomic || is_split || request.key_count() == 1))
       continue;
     const Instant ended = outcome == RedisOutcome::done ? timed.at : Instant::max();

@@ -63,6 +63,7 @@ class RedisWorkload {
     std::vector<RedisStep> watched = {};  ///< The reads that followed its WATCH.
     size_t reply_index = 0;
     bool may_be_split = false;  ///< If it is too large, its parts then run one after the other.
+    size_t fillers = 0;         ///< The missing keys that an MGET names after each of the group's.
 
     size_t key_count() const;
     size_t operations() const;

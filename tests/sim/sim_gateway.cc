@@ -29,6 +29,12 @@ void SimGateway::write(uint64_t connection, BytesView bytes) {
   run();
 }
 
+void SimGateway::end_input(uint64_t connection) {
+  connections_.at(connection).conversation->end_input();
+  woken_.insert(connection);
+  run();
+}
+
 void SimGateway::close(uint64_t connection) {
   connections_.erase(connection);
   shared_.work.withdraw(connection);
@@ -38,7 +44,7 @@ void SimGateway::close(uint64_t connection) {
 bool SimGateway::is_idle() const {
   return shared_.queues.is_idle() &&
          shared_.work.used() + shared_.reserve.used() + shared_.queues.held_bytes() == 0 &&
-         *shared_.unfinished_reply_bytes == 0;
+         *shared_.unfinished_reply_bytes == 0 && shared_.closed->is_empty();
 }
 
 Instant SimGateway::own_wake() const {
@@ -62,7 +68,7 @@ void SimGateway::advance(Replies replies, Instant now) {
   if (now >= next_sweep_) {
     next_sweep_ = now + 500ms;
     for (const auto& [id, connection] : connections_)
-      if (connection.conversation->waits_for_memory()) woken_.insert(id);
+      if (connection.conversation->is_waiting()) woken_.insert(id);
   }
   shared_.advance();
   wake_ = std::min(next_sweep_ + clock_lead_, shared_.queues.next_wake()) - clock_lead_;

@@ -40,7 +40,9 @@ class SimGateway final : public SimRequester, ClusterLink {
   /// Returns the connection's number. `on_output` must not call the gateway.
   uint64_t open(OnOutput on_output);
   void write(uint64_t connection, BytesView bytes);
-  /// Commands that have begun are still carried out.
+  /// The client sends no more. It still gets the replies, so that a checker can see them.
+  void end_input(uint64_t connection);
+  /// The gateway drops the connection. Commands that have begun are still carried out.
   void close(uint64_t connection);
   /// The process does nothing for a random time below this.
   void pause(Duration limit) { stall(limit); }
