@@ -50,7 +50,7 @@ It serves data over TCP only if it has a token or admits all local users; see *A
 :  /v1/_KEYSPACE_/?txn
 :  reads and changes several keys in one step
 |  GET
-:  /v1/_KEYSPACE_/
+:  /v1/_KEYSPACE_/?prefix=_P_
 :  scans or watches a range of keys
 |  GET
 :  /health
@@ -178,10 +178,13 @@ value expires, _expiry_. After 412, the body names the key whose condition faile
 
 # SCANS
 
-A GET without a key streams the keyspace in key order, as *kv-scan --jsonl* does. The parameters *?prefix=*_P_, *?from=*_A_,
+A GET without a key streams a range of keys in order, as *kv-scan --jsonl* does. The parameters *?prefix=*_P_, *?from=*_A_,
 *?to=*_B_, *?limit=*_N_, *?reverse*, *?keys*, *?expiry* and *?siblings* work like the options of *kv-scan*(1). Without
 *?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
 expires has its _expiry_, also without *?expiry*.
+
+A scan needs at least one of these parameters other than *?siblings*, or *?cursor*; an empty *?prefix* selects all keys. Otherwise it
+gets 400, so that a lookup whose key is empty or a dot never returns other keys.
 
 With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If
 more keys may follow, it has the header _Kv-Cursor_. Repeat the request with *?cursor=* and that text until the header is missing.
@@ -201,8 +204,8 @@ it also has the header _Kv-Warning_. *?strict* rules such replicas out.
 
 # WATCHES
 
-With *?watch*, a GET of a key or keyspace streams the JSON Lines of *kv-watch*(1). It takes *?keys*, *?warnings* and, for a
-keyspace, *?prefix*, *?from* and *?to*. Every watch also reports the keys that expire. With curl, use *-N* to see each line at once.
+With *?watch*, a GET of a key or a range streams the JSON Lines of *kv-watch*(1). It takes *?keys* and *?warnings*. A range needs
+*?prefix*, which may be empty, or *?from* or *?to*. Every watch also reports the keys that expire. With curl, use *-N* to see each line at once.
 
 If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
 closing the connection. A browser's EventSource cannot send a token; use fetch for that.

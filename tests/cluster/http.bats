@@ -54,7 +54,7 @@ load http
   for space in "$ap" "$cp"; do
     kv-scan --keyspace "$space" --jsonl >scanned
     assert_equal "$(jq -j .value scanned)" "${all//%/}"
-    expect 200 "/v1/$space/"
+    expect 200 "/v1/$space/?prefix"
     cmp body scanned
     expect 200 "/v1/$space/?key=k%00"
     assert_equal "$(<body)" 00
@@ -114,7 +114,12 @@ load http
   done
   put 400 /v1/missing/a lost
   grep -q 'kv-keyspace create missing' body
-  for path in /v1/missing/a /v1/missing/ '/v1/missing/?watch' "/v1/$ap/?limit=-1" /v1/; do expect 400 "$path"; done
+  for path in /v1/missing/a '/v1/missing/?prefix' '/v1/missing/?prefix&watch' "/v1/$ap/?limit=-1" /v1/; do expect 400 "$path"; done
+  # curl removes the dot, so none of these has a key.
+  for path in '' . '?siblings' '.?watch'; do
+    expect 400 "/v1/$ap/$path"
+    grep -q 'neither a key nor a range' body
+  done
   expect 404 /nowhere
   expect 405 "/v1/$ap/a" --data lost
   assert_equal "$(header allow)" 'GET, HEAD, PUT, DELETE'
@@ -133,17 +138,17 @@ load http
   put_siblings two a b
   kv-put --keyspace "$cp" --ttl 1h a 1
   same() { expect 200 "/v1/$ap/?$1" && { kv-scan --jsonl "${@:2}" 2>/dev/null || true; } | cmp - body; }
-  same ''
+  same prefix
   same 'prefix=k001&keys' --prefix k001 --keys
   same 'from=k00010&to=k00020&limit=3&reverse' --from k00010 --to k00020 --limit 3 --reverse
   same 'prefix=t&siblings' --prefix t --siblings
   same 'prefix=none' --prefix none
-  assert_equal "$(curl -sSv --head "$url/v1/$ap/" 2>&1 | grep -ci 'excess\|chunked')" 0
+  assert_equal "$(curl -sSv --head "$url/v1/$ap/?prefix" 2>&1 | grep -ci 'excess\|chunked')" 0
   expect 200 "/v1/$cp/?expiry&strict"
   kv-scan --keyspace "$cp" --jsonl --expiry | cmp - body
 
   # The reader pauses, so the gateway has fetched only a part when the keyspace is emptied.
-  { curl -sS "$url/v1/$ap/" || echo $? >code; } | { read -r _ && kv-keyspace empty "$ap" --yes >&2 && tail -n 1 >last; }
+  { curl -sS "$url/v1/$ap/?prefix" || echo $? >code; } | { read -r _ && kv-keyspace empty "$ap" --yes >&2 && tail -n 1 >last; }
   assert_equal "$(<code)" 18
   jq -e '.key == null and (.error | contains("incomplete"))' last
 }
@@ -193,7 +198,7 @@ load http
   put 503 "/v1/default/a?strict" 2
   assert_equal "$(header retry-after)" 1
   expect 503 /v1/locks/a
-  expect 503 '/v1/default/?strict'
+  expect 503 '/v1/default/?prefix&strict'
   kv-cluster pause 1 kv-coordinator
   put 504 /v1/default/a 3
   grep -q '^a: unknown: ' body
@@ -247,7 +252,7 @@ load http
   url=https://localhost:$port
   export CURL_CA_BUNDLE=$PWD/certificate.pem
   local path right='Authorization: Bearer s3cret'
-  for path in /v1/default/a /v1/default/ /metrics /console/status /console/explain; do
+  for path in /v1/default/a '/v1/default/?prefix' /metrics /console/status /console/explain; do
     expect 401 "$path"
     expect 401 "$path" -H 'Authorization: Bearer s3cre'
   done
@@ -381,7 +386,7 @@ reload_with() {
   grep -q 'certificate_invalid.*used.crt: the certificate expired at' http.log
   reload_with first first
   export CURL_CA_BUNDLE=$PWD/first.crt
-  watch_into lines "/v1/$ap/?watch" -H 'Authorization: Bearer one'
+  watch_into lines "/v1/$ap/?prefix&watch" -H 'Authorization: Bearer one'
 
   : >token
   reload_with second first
@@ -452,6 +457,6 @@ reload_with() {
     echo "$kind: $(peak_mib http) MiB"
   done
   (($(peak_mib http) <= 32 + 32))
-  expect 200 /v1/default/
+  expect 200 '/v1/default/?prefix'
   kv-scan --jsonl | cmp - body
 }

@@ -187,7 +187,7 @@ END
   local order limit cursor
   for order in '' reverse; do
     kv-scan --keyspace "$ap" --jsonl ${order:+--reverse} >wanted
-    expect 200 "/v1/$ap/?$order"
+    expect 200 "/v1/$ap/?prefix&$order"
     cmp body wanted
     for limit in 29 1000; do
       cursor=''

@@ -7,13 +7,13 @@ load http
 # check_proxy [CURL OPTION…]: ends by killing the gateway.
 check_proxy() {
   expect 200 /console/console.js -H "Origin: $url"
-  watch_into lines "/v1/$cp/?watch" "$@"
+  watch_into lines "/v1/$cp/?prefix&watch" "$@"
   put 204 "/v1/$cp/a//b%2F..%2Fc" 1 "$@"
   await 20 grep -qF '"a//b/../c"' lines
   seq -f "k%05g	$(printf %02000d 0)" 20000 | kv-put --tsv
-  expect 200 "/v1/$ap/" "$@"
+  expect 200 "/v1/$ap/?prefix" "$@"
   assert_equal "$(wc -l <body)" 20000
-  { curl -s "$@" "$url/v1/$ap/" || echo $? >code; } | { read -r _ && kill -KILL "$(<http.pid)" && cat >/dev/null; }
+  { curl -s "$@" "$url/v1/$ap/?prefix" || echo $? >code; } | { read -r _ && kill -KILL "$(<http.pid)" && cat >/dev/null; }
   assert_equal "$(<code)" 18
 }
 
@@ -27,7 +27,7 @@ check_proxy() {
   (umask 077 && echo s3cret >token)
   use_http 1 "token_file = '$PWD/token'"
   start_nginx "$(sed -n '/^```nginx$/,/^```$/{/^```/d; s/7080/'"$port"'/; p}' "$BATS_TEST_DIRNAME/../../docs/applications.md")"
-  expect 401 "/v1/$cp/"
+  expect 401 "/v1/$cp/?prefix"
   printf '{"key":"%s","value":"%01000000d"}\n' a 0 b 0 >large
   expect 204 "/v1/$cp/" --data-binary @large -H 'Authorization: Bearer s3cret' -H "Origin: $url"
   check_proxy -H 'Authorization: Bearer s3cret'

@@ -107,7 +107,7 @@ has_finding() {
   # The gateway has no token, so it stays closed when its role is raised.
   kv-access alter watcher --role admin
   kv-get --config watcher.toml secret-key
-  assert_equal "$(status_of "$url/v1/default/secret-key") $(status_of "$url/v1/default/")" '403 403'
+  assert_equal "$(status_of "$url/v1/default/secret-key") $(status_of "$url/v1/default/?prefix")" '403 403'
   curl -fs "$url/console/status" | jq -e '.reads_keys == false and .hot_keys == []'
 }
 

@@ -306,7 +306,7 @@ END
   kv-cluster stop 3 && kv-cluster wipe 3 && kv-cluster start 3
   kv-wait --ready
   start_http http 30s
-  assert_exit 18 curl -fsS "$url/v1/one/"
+  assert_exit 18 curl -fsS "$url/v1/one/?prefix"
   grep -q '"key":"k' out
   tail -n 1 out | jq -e '.key == null and (.error | test("keys may be missing"))'
 }

@@ -1,5 +1,6 @@
 #include "libkv/gateway/http/route.h"
 
+#include <algorithm>
 #include <charconv>
 #include <map>
 
@@ -57,6 +58,7 @@ class Query {
     return query;
   }
 
+  bool has(const std::string& name) const { return values_.contains(name); }
   std::optional<std::string> text(const std::string& name) {
     known_.append(known_.empty() ? "" : ", ").append(name);
     auto found = values_.extract(name);
@@ -137,21 +139,39 @@ Status read_cursor(Query& query, Route* route) {
   return {};
 }
 
+/// Returns true if the query has a parameter that a read of one key would refuse. Without one, the
+/// URL may be that of a key whose name was empty, or was a dot that a client or proxy has removed.
+bool asks_for_range(const Query& query, bool watches) {
+  const auto has_any = [&query](std::initializer_list<const char*> names) {
+    return std::ranges::any_of(names, [&query](const char* name) { return query.has(name); });
+  };
+  return has_any({"prefix", "from", "to"}) ||
+         (!watches && has_any({"limit", "cursor", "reverse", "keys", "expiry"}));
+}
+
 Status read_read_options(Query& query, Route* route) {
   KV_TRY(query.value("r", parse_replicas, &route->replicas));
   if (route->kind == Kind::batch_get) return query.flag("siblings", &route->siblings);
   bool watches = false;
   KV_TRY(query.flag("watch", &watches));
   route->kind = watches ? Kind::watch : route->key ? Kind::get : Kind::scan;
+  const bool is_complete = route->key || asks_for_range(query, watches);
   if (!route->key) route->range = {query.text("prefix"), query.text("from"), query.text("to")};
   if (route->kind != Kind::get) KV_TRY(query.flag("keys", &route->keys_only));
   if (watches) KV_TRY(query.flag("warnings", &route->warnings));
   if (!watches) KV_TRY(query.flag("siblings", &route->siblings));
-  if (route->kind != Kind::scan) return {};
-  KV_TRY(query.flag("expiry", &route->expiry));
-  KV_TRY(query.flag("reverse", &route->reverse));
-  KV_TRY(query.value("limit", parse_number, &route->limit));
-  return read_cursor(query, route);
+  if (route->kind == Kind::scan) {
+    KV_TRY(query.flag("expiry", &route->expiry));
+    KV_TRY(query.flag("reverse", &route->reverse));
+    KV_TRY(query.value("limit", parse_number, &route->limit));
+    KV_TRY(read_cursor(query, route));
+  }
+  if (is_complete) return {};
+  // A misspelt or misplaced parameter is the more likely fault.
+  KV_TRY(query.check_all_taken());
+  return fail(ErrorKind::invalid,
+              "the URL has neither a key nor a range; name a key, as in /v1/KEYSPACE/KEY, or add "
+              "?prefix=P, where an empty P selects all keys");
 }
 
 /// Reads what a POST without a key is to do with its body.

@@ -20,9 +20,9 @@ REQUESTS = {
     "malformed_loads": ("POST /v1/default/", b"x\n" * 100000),
     "additions": ("POST /v1/counters/k{}?add=1", b""),
     "gets": ("GET /v1/default/large", b""),
-    "scans": ("GET /v1/default/", b""),
+    "scans": ("GET /v1/default/?prefix", b""),
     "pages": ("GET /v1/default/?cursor", b""),
-    "watches": ("GET /v1/default/?watch", b""),
+    "watches": ("GET /v1/default/?prefix&watch", b""),
     "batch_gets": ("POST /v1/default/?get", b'{"key":"escaped-1"}\n' * 4),
 }
 LINE, BODY = REQUESTS[sys.argv[2].removeprefix("held_")]

@@ -67,7 +67,7 @@ def behind_proxy():
     origin = "Origin: http://proxy.example"
     assert response_of(send("GET /console/console.js", origin))[0] == 200
     assert response_of(send("GET /console/status", origin))[0] == 403
-    assert response_of(send(f"GET /v1/{sys.argv[2]}/"))[1]["X-Accel-Buffering"] == "no"
+    assert response_of(send(f"GET /v1/{sys.argv[2]}/?prefix"))[1]["X-Accel-Buffering"] == "no"
     stream = send(f"GET {KEY}?watch").makefile("rb")
     assert any(b"synced" in line for line in stream)
     os.kill(int(sys.argv[4]), signal.SIGKILL)

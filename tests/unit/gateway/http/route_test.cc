@@ -35,6 +35,30 @@ TEST(HttpRoute, AParameterOfAnotherRouteIsRefused) {
   EXPECT_EQ(status_of("DELETE", "/v1/s/?prefix=a"), 400u);
 }
 
+// An application appends an id to /v1/s/, and the id is empty, or a dot that its client removes.
+TEST(HttpRoute, ARequestThatHasLostItsKeyIsRefused) {
+  const std::pair<const char*, std::vector<std::string>> requests[] = {
+      {"GET", {"", "r=1", "strict", "siblings", "watch", "watch&keys", "watch&warnings"}},
+      {"HEAD", {"", "watch"}},
+      {"PUT", {"", "ttl=1h", "sibling"}},
+      {"DELETE", {"", "w=1"}},
+      {"POST", {"add=1"}}};
+  for (const auto& [method, queries] : requests)
+    for (const std::string& query : queries) {
+      ASSERT_EQ(status_of(method, "/v1/s/id?" + query), 200u) << method << " " << query;
+      for (const char* start : {"/v1/s/?", "/v1/s?", "/v1/?", "/v1/s/?key=&", "/v1/s/?key&"})
+        EXPECT_GE(status_of(method, start + query), 400u) << method << " " << start << query;
+    }
+}
+
+TEST(HttpRoute, AnyParameterThatAKeyRefusesAsksForARange) {
+  for (const std::string query : {"prefix", "from=a", "to=a", "limit=1", "cursor", "reverse",
+                                  "keys", "expiry", "watch&prefix", "watch&from=a", "watch&to=a"}) {
+    EXPECT_EQ(status_of("GET", "/v1/s/?" + query), 200u) << query;
+    EXPECT_EQ(status_of("GET", "/v1/s/id?" + query), 400u) << query;
+  }
+}
+
 TEST(HttpRoute, ABatchTakesOnlyItsOwnParameters) {
   EXPECT_EQ(route_of({"POST", "/v1/s/?get&r=1&siblings"}).value().kind, Route::Kind::batch_get);
   EXPECT_EQ(route_of({"POST", "/v1/s/?delete&w=1"}).value().kind, Route::Kind::batch_delete);
