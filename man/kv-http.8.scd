@@ -188,7 +188,10 @@ gets 400, so that a lookup whose key is empty or a dot never returns other keys.
 
 With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If
 more keys may follow, it has the header _Kv-Cursor_. Repeat the request with *?cursor=* and that text until the header is missing.
-A cursor never expires, and works with any gateway. A page that cannot be read completely gets an error status.
+A page that cannot be read completely gets an error status.
+
+A cursor works with any gateway, and has no time limit. It gets 400 unless the keyspace, *?prefix*, *?from*, *?to* and *?reverse*
+are those of the first page, and 410 once the keyspace has been emptied or recreated.
 
 If any other scan fails after status 200 was sent, kv-http writes a last line, and closes the connection without the final chunk:
 
@@ -330,6 +333,10 @@ An error's body is a line of text with the reason.
 
 *405*
 	The route takes only the methods that _Allow_ lists.
+
+*410*
+	The keyspace was emptied or recreated since a scan's first page, or the cursor is from another cluster. Discard the earlier
+	pages, and start again.
 
 *412*
 	A condition does not hold. Nothing was stored.

@@ -171,8 +171,27 @@ records() {
     assert_equal "$sizes" ' 1000 1000 500'
     kv-scan --keyspace "$ap" --prefix k --jsonl ${order:+--reverse} | cmp - all
   done
-  expect 200 "/v1/$ap/?limit=1&cursor"
-  expect 400 "/v1/$ap/?reverse&cursor=$(header kv-cursor)"
+}
+
+@test "a cursor works at any gateway, but only for its range and until the keyspace is emptied" {
+  use_http 1
+  printf '%s\tv\n' ann/{1,2} bob/{1,2} | tee orders | kv-put --tsv
+  expect 200 "/v1/$ap/?prefix=ann/&limit=1&cursor"
+  local cursor
+  cursor=$(header kv-cursor)
+  expect 400 "/v1/$ap/?cursor=$cursor"
+  grep -q 'belongs to another scan' body
+  kv-keyspace alter "$ap" --ttl 1h
+  start_http second 30s
+  expect 200 "/v1/$ap/?prefix=ann/&cursor=$cursor"
+  assert_equal "$(jq -r .key body)" ann/2
+
+  kv-keyspace empty "$ap" --yes
+  kv-put --tsv <orders
+  expect 410 "/v1/$ap/?prefix=ann/&cursor=$cursor"
+  grep -q 'was emptied' body
+  expect 200 "/v1/$ap/?prefix=ann/&limit=1&cursor"
+  expect 200 "/v1/$ap/?prefix=ann/&cursor=$(header kv-cursor)"
 }
 
 @test "scans and their pages have each key once, whatever the size of the values' text" {

@@ -6,6 +6,7 @@
 
 #include "libkv/base/base64.h"
 #include "libkv/base/hash.h"
+#include "libkv/base/hex.h"
 #include "libkv/base/limits.h"
 #include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
@@ -116,8 +117,19 @@ Status read_write_options(Query& query, Route* route) {
   return check_expiry_options(route->lifetime, "?");
 }
 
-/// A cursor is a checksum of this many characters, and then the next key in base64.
-constexpr size_t kCursorSumLength = 8;
+/// A cursor is a checksum and PageStart::contents, both in hexadecimal, and then the next key in
+/// base64.
+constexpr size_t kCursorSumLength = 8, kCursorHeadLength = kCursorSumLength + 16;
+
+/// Returns nothing unless cursor_text() has made this text for the same scan.
+std::optional<PageStart> page_start_in(std::string_view cursor, const Route& scan) {
+  if (cursor.size() < kCursorHeadLength) return std::nullopt;
+  PageStart start{decode_base64(cursor.substr(kCursorHeadLength), Base64::url).value_or("")};
+  std::from_chars(cursor.data() + kCursorSumLength, cursor.data() + kCursorHeadLength,
+                  start.contents, 16);
+  // A part that could not be parsed makes the texts differ.
+  return cursor == cursor_text(scan, start) ? std::optional(std::move(start)) : std::nullopt;
+}
 
 Status read_cursor(Query& query, Route* route) {
   constexpr uint64_t kDefaultPageKeys = 1000;
@@ -127,16 +139,13 @@ Status read_cursor(Query& query, Route* route) {
   route->is_page = true;
   route->limit = route->limit.value_or(kDefaultPageKeys);
   if (cursor->empty()) return {};
-  const BytesView key = BytesView(*cursor).substr(std::min(kCursorSumLength, cursor->size()));
-  const Result<std::string> next = decode_base64(key, Base64::url);
-  if (!next || *cursor != cursor_text(route->keyspace, *next, route->reverse))
-    return fail(ErrorKind::invalid,
-                "?cursor must be empty, or the whole Kv-Cursor of a scan of this keyspace in the "
-                "same direction");
-  ScanRange& range = route->range;
-  if (route->reverse) range.to = std::min(range.to.value_or(*next), *next);
-  if (!route->reverse) range.from = std::max(range.from.value_or(*next), *next);
-  return {};
+  route->page_start = page_start_in(*cursor, *route);
+  if (route->page_start) return {};
+  return fail(
+      ErrorKind::invalid,
+      "?cursor is damaged or belongs to another scan; send the whole Kv-Cursor with the "
+      "keyspace, ?prefix, ?from, ?to and ?reverse of the first page, or start again with an "
+      "empty ?cursor");
 }
 
 /// Returns true if the query has a parameter that a read of one key would refuse. Without one, the
@@ -247,11 +256,28 @@ std::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std:
 
 }  // namespace
 
-std::string cursor_text(BytesView keyspace, BytesView next, bool reverse) {
-  const auto sum = static_cast<uint32_t>(hash64(next, hash64(keyspace, reverse ? 1 : 0)));
-  std::string text = std::format("{:0{}x}", sum, kCursorSumLength);
-  append_base64(text, next, Base64::url);
-  return text;
+ScanRange Route::unread_range() const {
+  ScanRange rest = range;
+  if (!page_start) return rest;
+  const std::string& next = page_start->next;
+  if (reverse) rest.to = std::min(range.to.value_or(next), next);
+  if (!reverse) rest.from = std::max(range.from.value_or(next), next);
+  return rest;
+}
+
+uint64_t contents_id(ClusterId cluster, KeyspaceId keyspace) {
+  return hash64(cluster.to_hex(), keyspace);
+}
+
+std::string cursor_text(const Route& scan, const PageStart& start) {
+  std::string text = hex_text(start.contents);
+  append_base64(text, start.next, Base64::url);
+  // An empty ?prefix or ?from is the same as none, but an empty ?to excludes all keys.
+  uint64_t sum = (scan.reverse ? 1U : 0U) | (scan.range.to ? 2U : 0U);
+  for (const std::string& part : {scan.keyspace, scan.range.prefix.value_or(""),
+                                  scan.range.from.value_or(""), scan.range.to.value_or(""), text})
+    sum = hash64(part, sum);
+  return hex_text(sum, kCursorSumLength) + text;
 }
 
 std::string_view path_of(std::string_view target) {

@@ -11,6 +11,12 @@
 
 namespace kv::http {
 
+/// Where a scan by pages continues.
+struct PageStart {
+  std::string next;       ///< As in msg::ScanDone.
+  uint64_t contents = 0;  ///< The contents_id() of the keyspace that the earlier pages have read.
+};
+
 struct Route {
   enum class Kind : uint8_t {
     get,
@@ -36,13 +42,16 @@ struct Route {
   std::string addend;
   ScanRange range;
   std::optional<uint64_t> limit;
-  bool is_page = false;  ///< A scan with ?cursor, which has narrowed `range`.
+  bool is_page = false;                 ///< A scan with ?cursor.
+  std::optional<PageStart> page_start;  ///< The first page has none.
   ExpiryOptions lifetime;
   uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;
   bool siblings = false;  ///< A read lists all siblings, and a put adds one.
 
+  /// Returns the part of `range` that earlier pages have not covered.
+  ScanRange unread_range() const;
   bool is_about_keys() const {
     return kind != Kind::health && kind != Kind::metrics && kind != Kind::status &&
            kind != Kind::file;
@@ -52,8 +61,13 @@ struct Route {
 /// The error is the response for the client: 400, 404 or 405.
 std::expected<Route, HttpResponse> route_of(const HttpRequest& request);
 
-/// Returns the ?cursor of the page that begins at `next` (msg::ScanDone).
-std::string cursor_text(BytesView keyspace, BytesView next, bool reverse);
+/// Returns a number that changes when the keyspace is emptied or recreated, and differs between
+/// clusters.
+uint64_t contents_id(ClusterId cluster, KeyspaceId keyspace);
+
+/// Returns the ?cursor for a page. Only a scan with the same keyspace, range and direction takes
+/// it.
+std::string cursor_text(const Route& scan, const PageStart& start);
 
 /// Returns the target's path, not decoded.
 std::string_view path_of(std::string_view target);

@@ -89,8 +89,8 @@ class Streams::ScanStream final : public Stream {
   ScanStream(Streams& owner, uint64_t id, std::shared_ptr<HttpExchange> exchange,
              const Route& route)
       : Stream(owner, id, std::move(exchange)),
-        cursor_(route.range, scan_for(route), route.limit),
-        is_page_(route.is_page) {
+        route_(route),
+        cursor_(route.unread_range(), scan_for(route), route.limit) {
     options_.json_lines = true;
     options_.keys_only = route.keys_only;
     options_.siblings = route.siblings;
@@ -102,9 +102,10 @@ class Streams::ScanStream final : public Stream {
       is_asking_ = false;
       if (const Status taken = take(std::get<msg::ScanDone>(std::move(reply))); !taken)
         return end_records(taken.error());
+      if (route_.page_start && route_.page_start->contents != contents()) return refuse_cursor();
     }
     if (is_asking_ || exchange_->unsent_bytes() > 0) return true;
-    if (is_page_) {
+    if (route_.is_page) {
       append_records();
       if (has_records() || cursor_.is_over() || lines_.text.size() >= kPageBytes) return end_page();
     } else if (has_records()) {
@@ -150,11 +151,21 @@ class Streams::ScanStream final : public Stream {
     exchange_->set_source_bytes(bytes);
     HttpHeaders headers;
     if (reply_.doubtful > 0) headers.emplace_back("Kv-Warning", doubtful_text(reply_.doubtful));
-    if (!is_page_) begin(kJsonLinesType, std::move(headers));
+    if (!route_.is_page) begin(kJsonLinesType, std::move(headers));
     return {};
   }
 
   bool has_records() const { return written_ < reply_.records.size(); }
+  uint64_t contents() const { return contents_id(owner_.link_.cluster(), reply_.keyspace); }
+
+  /// The status is not 503, because no retry with this cursor can succeed.
+  bool refuse_cursor() {
+    exchange_->respond(text_response(
+        410, "keyspace " + route_.keyspace +
+                 " was emptied or recreated since the first page, or ?cursor is from another "
+                 "cluster; discard the earlier pages, and start again with an empty ?cursor"));
+    return false;
+  }
 
   void append_records() {
     const KeyspaceName origin{owner_.link_.cluster(), cursor_.request().keyspace};
@@ -172,20 +183,19 @@ class Streams::ScanStream final : public Stream {
   bool end_page() {
     if (cursor_.doubtful() > 0)
       return end_records({ErrorKind::unavailable, doubtful_text(cursor_.doubtful())});
-    const msg::ClientScan scan = cursor_.request();
     // The start of a range is included, and its end is not.
-    const BytesView next =
-        has_records() ? reply_.records[written_ - scan.reverse].key.view() : BytesView(reply_.next);
+    const BytesView next = has_records() ? reply_.records[written_ - route_.reverse].key.view()
+                                         : BytesView(reply_.next);
     HttpHeaders headers{{"Content-Type", kJsonLinesType}, {"Cache-Control", "no-store"}};
     if (has_records() || reply_.more)
-      headers.emplace_back("Kv-Cursor", cursor_text(scan.keyspace, next, scan.reverse));
+      headers.emplace_back("Kv-Cursor", cursor_text(route_, {std::string(next), contents()}));
     exchange_->respond({200, std::move(headers), SharedBytes(std::move(lines_.text))});
     return false;
   }
 
+  const Route route_;
   ScanCursor cursor_;
   ScanOptions options_;
-  const bool is_page_;
   msg::ScanDone reply_;
   size_t written_ = 0;  ///< The number of its records that have been turned into text.
   StringSink lines_;

@@ -14,6 +14,10 @@ unsigned status_of(const std::string& method, const std::string& target) {
   return route ? 200 : route.error().status;
 }
 
+std::string cursor_for(const std::string& target, const std::string& next) {
+  return cursor_text(route_of({"GET", target}).value(), {next, 7});
+}
+
 unsigned admitted(const HttpSettings& settings, const char* header, const std::string& value) {
   HttpHeaders common;
   return admit(settings, {"GET", "/v1/a/b", {{header, value}}}, &common)
@@ -69,22 +73,48 @@ TEST(HttpRoute, ABatchTakesOnlyItsOwnParameters) {
 }
 
 TEST(HttpRoute, ACursorOnlyNarrowsItsRange) {
-  const auto range_of = [](const std::string& query, const std::string& next, bool reverse) {
-    const std::string target = "/v1/s/?" + query + "&cursor=" + cursor_text("s", next, reverse);
-    const ScanRange range = route_of({"GET", target}).value().range;
+  const auto range_of = [](const std::string& query, const std::string& next) {
+    const std::string target = "/v1/s/?" + query;
+    const ScanRange range =
+        route_of({"GET", target + "&cursor=" + cursor_for(target, next)}).value().unread_range();
     return range.from.value_or("") + ".." + range.to.value_or("");
   };
-  EXPECT_EQ(range_of("from=c&to=x", "m\xff", false), "m\xff..x");
-  EXPECT_EQ(range_of("from=c&to=x", "a", false), "c..x");
-  EXPECT_EQ(range_of("reverse&from=c", "m", true), "c..m");
-  EXPECT_EQ(range_of("reverse&to=x", "z", true), "..x");
+  EXPECT_EQ(range_of("from=c&to=x", "m\xff"), "m\xff..x");
+  EXPECT_EQ(range_of("from=c&to=x", "a"), "c..x");
+  EXPECT_EQ(range_of("reverse&from=c", "m"), "c..m");
+  EXPECT_EQ(range_of("reverse&to=x", "z"), "..x");
   for (const char* query :
        {"cursor=!", "cursor=f!", "cursor=rYQ", "cursor&limit=0", "cursor&watch"})
     EXPECT_EQ(status_of("GET", std::string("/v1/s/?") + query), 400u) << query;
-  const std::string whole = cursor_text("s", "some key", false);
+  const std::string whole = cursor_for("/v1/s/?cursor", "some key");
   for (size_t size = 1; size < whole.size(); ++size)
     EXPECT_EQ(status_of("GET", "/v1/s/?cursor=" + whole.substr(0, size)), 400u) << size;
-  EXPECT_EQ(status_of("GET", "/v1/other/?cursor=" + whole), 400u);
+  for (size_t i = 0; i < whole.size(); ++i) {
+    std::string changed = whole;
+    changed[i] = changed[i] == '0' ? '1' : '0';
+    EXPECT_EQ(status_of("GET", "/v1/s/?cursor=" + changed), 400u) << i;
+  }
+}
+
+TEST(HttpRoute, ACursorIsValidOnlyForItsOwnScan) {
+  const std::string scans[] = {"/v1/s/?prefix",
+                               "/v1/other/?prefix",
+                               "/v1/s/?prefix=a",
+                               "/v1/s/?prefix=ab",
+                               "/v1/s/?prefix=a&reverse",
+                               "/v1/s/?prefix=a&from=b",
+                               "/v1/s/?from=a",
+                               "/v1/s/?to=a",
+                               "/v1/s/?to="};
+  for (const std::string& first : scans)
+    for (const std::string& second : scans)
+      EXPECT_EQ(status_of("GET", second + "&limit=5&keys&cursor=" + cursor_for(first, "ab")),
+                first == second ? 200u : 400u)
+          << first << " and then " << second;
+}
+
+TEST(HttpRoute, KeyspacesOfTwoClustersHaveDifferentContents) {
+  EXPECT_NE(contents_id({1, 1}, 7), contents_id({1, 2}, 7));
 }
 
 RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
