@@ -84,7 +84,8 @@ do in *kv-get*(1) and *kv-put*(1). A cp keyspace refuses *?r* and *?w*.
 *404*
 	The key has no value.
 
-All three have the causal context in the header _Kv-Context_. Treat it and the entity tag as opaque.
+All three have the causal context in the header _Kv-Context_. Treat it and the entity tag as opaque. A proxy that compresses
+responses may put _W/_ before a tag, or append a suffix such as _-gzip_; reads and writes accept such a tag like the original.
 
 With *?siblings*, a key with any number of values gets status 200 and the lines of status 300. Otherwise, a key with one value
 gets 304 if _If-None-Match_ lists its tag, and 412 if _If-Match_ does not.

@@ -76,7 +76,6 @@ load http
   first=$(header etag)
   put 412 "/v1/$cp/a" two -H 'If-None-Match: *'
   put 412 "/v1/$cp/a" two -H 'If-Match: "nonsense"'
-  put 412 "/v1/$cp/a" two -H "If-Match: W/$first"
   put 204 "/v1/$cp/a" two -H "If-Match: $first"
   put 204 "/v1/$cp/a" one -H 'If-Match: *'
   # The value is the first one again, and the version is not.
@@ -98,6 +97,24 @@ load http
   put 204 "/v1/$ap/cart?sibling" tea
   expect 200 "/v1/$ap/cart?siblings"
   assert_equal "$(jq -r .value body | sort | xargs)" 'milk eggs tea'
+}
+
+@test "an entity tag that a compressing proxy has changed still names its value, and no other" {
+  use_http 1
+  local form space tag
+  for form in 'W/"TAG"' '"TAG-gzip"'; do
+    for space in "$ap" "$cp"; do
+      put 204 "/v1/$space/a" one
+      tag=${form/TAG/$(header etag | tr -d '"')}
+      expect 200 "/v1/$space/a" -H "If-Match: $tag"
+      expect 304 "/v1/$space/a" -H "If-None-Match: $tag"
+    done
+    put 204 "/v1/$cp/a" two -H "If-Match: $tag"
+    expect 412 "/v1/$cp/a" -H "If-Match: $tag"
+    expect 412 "/v1/$cp/a" -X DELETE -H "If-Match: $tag"
+    expect 200 "/v1/$cp/a" -H "If-None-Match: $tag"
+    expect 204 "/v1/$cp/a" -X DELETE -H "If-Match: ${form/TAG/$(header etag | tr -d '"')}"
+  done
 }
 
 @test "bad requests are refused with the reason, and change nothing" {

@@ -23,6 +23,19 @@ check_proxy() {
   check_proxy
 }
 
+@test "behind nginx with gzip, a write with the tag of a read succeeds once" {
+  use_http 1
+  start_nginx "location / { proxy_pass $url; gzip on; gzip_types *; gzip_min_length 1; }"
+  put 204 "/v1/$cp/plan" first
+  expect 200 "/v1/$cp/plan" --compressed
+  local tag
+  tag=$(header etag)
+  [[ $tag == W/* ]]
+  expect 304 "/v1/$cp/plan" --compressed -H "If-None-Match: $tag"
+  put 204 "/v1/$cp/plan" second -H "If-Match: $tag"
+  put 412 "/v1/$cp/plan" third -H "If-Match: $tag"
+}
+
 @test "the documented configuration also passes large loads, and writes from the proxy's own origin" {
   (umask 077 && echo s3cret >token)
   use_http 1 "token_file = '$PWD/token'"

@@ -23,22 +23,27 @@ std::string entity_tag(bool has_version, const std::string& context, BytesView v
   return '"' + (has_version ? context + "." : "") + hex_text(hash.high) + hex_text(hash.low) + '"';
 }
 
-/// Quotes are optional, because shells tend to eat them.
-std::string_view without_quotes(std::string_view tag) {
-  return tag.size() >= 2 && tag.front() == '"' && tag.back() == '"' ? tag.substr(1, tag.size() - 2)
-                                                                    : tag;
+/// Returns the tag as entity_tag() has made it, without quotes. They are optional, because shells
+/// tend to eat them. A proxy that compresses a response marks its tag as weak, or appends a suffix
+/// such as `-gzip`. The tag still names the same value, so If-Match takes it, although RFC 9110
+/// (13.1.1) asks for a strong comparison: the client could never get a tag that matches.
+std::string_view bare_tag(std::string_view tag) {
+  if (tag.starts_with("W/")) tag.remove_prefix(2);
+  if (tag.size() >= 2 && tag.front() == '"' && tag.back() == '"')
+    tag = tag.substr(1, tag.size() - 2);
+  // The version may contain a hyphen, but the hash behind it does not.
+  return tag.substr(0, tag.find('-', tag.find('.') + 1));
 }
 
 Version version_in_tag(std::string_view tag) {
-  tag = without_quotes(tag);
+  tag = bare_tag(tag);
   const Result<CausalContext> context = context_from_text(tag.substr(0, tag.find('.')));
   return context ? version_in(*context).value_or(kNoSuchVersion) : kNoSuchVersion;
 }
 
-bool lists_tag(const std::string& header, const std::string& tag, bool takes_weak) {
+bool lists_tag(const std::string& header, const std::string& tag) {
   return std::ranges::any_of(split_list(header), [&](std::string_view each) {
-    if (takes_weak && each.starts_with("W/")) each.remove_prefix(2);
-    return each == "*" || without_quotes(each) == without_quotes(tag);
+    return each == "*" || bare_tag(each) == bare_tag(tag);
   });
 }
 
@@ -70,11 +75,11 @@ HttpResponse value_response(const HttpRequest& request, const Record& record,
   const std::string tag =
       entity_tag(record.kind == RecordKind::linearizable, context, sibling.value.view());
   const std::string* wanted = request.header("if-match");
-  if (wanted != nullptr && !lists_tag(*wanted, tag, false))
+  if (wanted != nullptr && !lists_tag(*wanted, tag))
     return text_response(412, "the value does not have the entity tag of If-Match");
   const std::string* known = request.header("if-none-match");
   // A 304 has the value only for its Content-Length: the server sends no body with it.
-  HttpResponse response{known != nullptr && lists_tag(*known, tag, true) ? 304u : 200u,
+  HttpResponse response{known != nullptr && lists_tag(*known, tag) ? 304u : 200u,
                         {{"Content-Type", "application/octet-stream"}, {"ETag", tag}},
                         sibling.value};
   if (sibling.expiry) response.headers.emplace_back("Kv-Expiry", time_text(*sibling.expiry));
