@@ -339,6 +339,9 @@ An error's body is a line of text with the reason.
 	The keyspace was emptied or recreated since a scan's first page, or the cursor is from another cluster. Discard the earlier
 	pages, and start again.
 
+*411*
+	A PUT, or a POST other than *?add*, has neither _Content-Length_ nor chunked encoding. An empty value needs _Content-Length: 0_.
+
 *412*
 	A condition does not hold. Nothing was stored.
 
@@ -381,8 +384,8 @@ An error's body is a line of text with the reason.
 |  waiting lookups of replicas
 :  8
 
-To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. A body needs _Content-Length_ or
-chunked encoding. If a request is too slow, or a chunked body is over 8 MiB too large, the connection is closed.
+To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file.
+If a request is too slow, or a chunked body is over 8 MiB too large, the connection is closed.
 
 At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
 occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.

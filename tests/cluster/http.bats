@@ -142,6 +142,8 @@ load http
   assert_equal "$(header allow)" 'GET, HEAD, PUT, DELETE'
   expect 405 "/v1/$ap/" -X DELETE
   put 405 /metrics lost
+  expect 411 "/v1/$ap/a" -X PUT
+  assert_equal "$(header connection)" close
   head -c 1048577 /dev/zero >large
   expect 413 "/v1/$ap/a" -T large
   expect 413 "/v1/$ap/a" -T large -H Expect:

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <map>
+#include <ranges>
 
 #include "libkv/base/base64.h"
 #include "libkv/base/hash.h"
@@ -99,11 +101,10 @@ class Query {
 
 Status read_write_options(Query& query, Route* route) {
   if (route->kind == Kind::add) {
-    const std::optional<std::string> addend = query.text("add");
-    if (addend && !decimal_sum("0", *addend))
-      return fail(ErrorKind::invalid,
-                  "?add=" + printable(*addend) + ": not a decimal number such as 1, -5 or 0.25");
-    route->addend = addend.value_or("");
+    route->addend = query.text("add").value_or("");
+    if (!decimal_sum("0", route->addend))
+      return fail(ErrorKind::invalid, "?add=" + printable(route->addend) +
+                                          ": not a decimal number such as 1, -5 or 0.25");
   } else if (route->kind != Kind::transaction) {
     KV_TRY(query.value("w", parse_replicas, &route->replicas));
     if (route->kind == Kind::remove || route->kind == Kind::batch_delete) return {};
@@ -246,12 +247,50 @@ std::optional<Kind> kind_of_page(std::string_view path) {
   return console_file(path) != nullptr ? std::optional(Kind::file) : std::nullopt;
 }
 
-std::unexpected<HttpResponse> not_allowed(const HttpRequest& request, const std::string& allowed,
-                                          const char* hint = "") {
+/// The methods that a URL takes, and what to add to it for the others.
+struct Methods {
+  std::string_view allowed = "GET, HEAD";
+  const char* hint = "";
+
+  bool has(std::string_view method) const {
+    return std::ranges::any_of(std::views::split(allowed, std::string_view(", ")),
+                               [method](auto each) { return std::string_view(each) == method; });
+  }
+};
+
+/// `rest` is the path after /v1/.
+Methods data_methods(std::string_view rest, const Query& query) {
+  const size_t slash = std::min(rest.find('/'), rest.size());
+  if (slash + 1 >= rest.size() && !query.has("key"))
+    return {"GET, HEAD, POST", ", or name a key: /v1/KEYSPACE/KEY"};
+  if (query.has("add")) return {"GET, HEAD, PUT, DELETE, POST"};
+  return {"GET, HEAD, PUT, DELETE", ", or POST with ?add=N"};
+}
+
+HttpResponse not_allowed(const HttpRequest& request, const Methods& methods) {
   HttpResponse response =
-      text_response(405, printable(request.method) + " is not allowed here; use " + allowed + hint);
-  response.headers.emplace_back("Allow", allowed);
-  return std::unexpected(std::move(response));
+      text_response(405, std::format("{} is not allowed here; use {}{}", printable(request.method),
+                                     methods.allowed, methods.hint));
+  response.headers.emplace_back("Allow", methods.allowed);
+  return response;
+}
+
+/// HTTP gives such a request an empty body, whatever the client sends after the head.
+bool lacks_body(const HttpRequest& request, const Route& route) {
+  const bool needs_body =
+      request.method == "PUT" || (request.method == "POST" && route.kind != Kind::add);
+  return needs_body && request.header("content-length") == nullptr &&
+         request.header("transfer-encoding") == nullptr;
+}
+
+HttpResponse length_required() {
+  HttpResponse response = text_response(
+      411,
+      "the request has no length; send Content-Length, which is 0 for an empty value, or "
+      "Transfer-Encoding: chunked");
+  // If a body follows, it must not be taken for the next request.
+  response.headers.emplace_back("Connection", "close");
+  return response;
 }
 
 }  // namespace
@@ -294,17 +333,15 @@ std::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
   const std::optional<Kind> page = is_data ? std::nullopt : kind_of_page(path);
   if (!is_data && !page)
     return std::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
-  if (!request.reads() && !is_data) return not_allowed(request, "GET, HEAD");
-  if (!request.reads() && request.method != "PUT" && request.method != "DELETE" &&
-      request.method != "POST")
-    return not_allowed(request, "GET, HEAD, PUT, DELETE");
 
   const size_t mark = target.find('?');
   Result<Query> query = Query::parse(mark == std::string_view::npos ? "" : target.substr(mark + 1));
+  if (!query) return std::unexpected(text_response(400, query.error().what));
+  const Methods methods = is_data ? data_methods(path.substr(kData.size()), *query) : Methods();
+  if (!methods.has(request.method)) return std::unexpected(not_allowed(request, methods));
+
   Result<Route> route = Route();
-  if (!query) {
-    route = fail(query.error());
-  } else if (is_data) {
+  if (is_data) {
     route = data_route(request, path.substr(kData.size()), std::move(*query));
   } else if (page == Kind::explain) {
     route = explain_route(std::move(*query));
@@ -313,10 +350,7 @@ std::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
     route->file = path;
   }
   if (!route) return std::unexpected(text_response(400, route.error().what));
-  if (route->kind == Kind::add && route->addend.empty())
-    return not_allowed(request, "GET, HEAD, PUT, DELETE", ", or POST with ?add=N");
-  if (!request.reads() && !route->key && request.method != "POST")
-    return not_allowed(request, "GET, HEAD, POST", ", or name a key: /v1/KEYSPACE/KEY");
+  if (lacks_body(request, *route)) return std::unexpected(length_required());
   return std::move(*route);
 }
 

@@ -58,7 +58,7 @@ struct Route {
   }
 };
 
-/// The error is the response for the client: 400, 404 or 405.
+/// The error is the response for the client: 400, 404, 405 or 411.
 std::expected<Route, HttpResponse> route_of(const HttpRequest& request);
 
 /// Returns a number that changes when the keyspace is emptied or recreated, and differs between

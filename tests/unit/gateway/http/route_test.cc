@@ -9,8 +9,13 @@
 namespace kv::http {
 namespace {
 
+std::expected<Route, HttpResponse> route_with_body(const std::string& method,
+                                                   const std::string& target) {
+  return route_of({method, target, {{"content-length", "0"}}});
+}
+
 unsigned status_of(const std::string& method, const std::string& target) {
-  const auto route = route_of({method, target});
+  const auto route = route_with_body(method, target);
   return route ? 200 : route.error().status;
 }
 
@@ -36,7 +41,7 @@ TEST(HttpRoute, AParameterOfAnotherRouteIsRefused) {
   for (const char* target : {"/v1/s/a?prefix=a", "/v1/s/?watch&limit=1", "/v1/s/a?ttl=1h",
                              "/v1/s/a%-1", "/v1/s/?keys=maybe"})
     EXPECT_EQ(status_of("GET", target), 400u) << target;
-  EXPECT_EQ(status_of("DELETE", "/v1/s/?prefix=a"), 400u);
+  EXPECT_EQ(status_of("DELETE", "/v1/s/a?prefix=a"), 400u);
 }
 
 // An application appends an id to /v1/s/, and the id is empty, or a dot that its client removes.
@@ -64,12 +69,47 @@ TEST(HttpRoute, AnyParameterThatAKeyRefusesAsksForARange) {
 }
 
 TEST(HttpRoute, ABatchTakesOnlyItsOwnParameters) {
-  EXPECT_EQ(route_of({"POST", "/v1/s/?get&r=1&siblings"}).value().kind, Route::Kind::batch_get);
-  EXPECT_EQ(route_of({"POST", "/v1/s/?delete&w=1"}).value().kind, Route::Kind::batch_delete);
-  for (const char* target : {"/v1/s/?get&delete", "/v1/s/?txn&get", "/v1/s/?get&w=1",
-                             "/v1/s/?delete&ttl=1h", "/v1/s/?delete&sibling", "/v1/s/a?delete"})
+  EXPECT_EQ(route_with_body("POST", "/v1/s/?get&r=1&siblings").value().kind,
+            Route::Kind::batch_get);
+  EXPECT_EQ(route_with_body("POST", "/v1/s/?delete&w=1").value().kind, Route::Kind::batch_delete);
+  for (const char* target :
+       {"/v1/s/?get&delete", "/v1/s/?txn&get", "/v1/s/?get&w=1", "/v1/s/?delete&ttl=1h",
+        "/v1/s/?delete&sibling", "/v1/s/a?add=1&delete"})
     EXPECT_EQ(status_of("POST", target), 400u) << target;
   EXPECT_EQ(status_of("GET", "/v1/s/?delete"), 400u);
+}
+
+TEST(HttpRoute, AllowListsExactlyTheMethodsThatDoNotGet405) {
+  const std::pair<const char*, std::string> resources[] = {
+      {"/v1/s", "GET, HEAD, POST"},
+      {"/v1/s/?prefix=a", "GET, HEAD, POST"},
+      {"/v1/s/a", "GET, HEAD, PUT, DELETE"},
+      {"/v1/s/?key=a", "GET, HEAD, PUT, DELETE"},
+      {"/v1/s/a?add=1", "GET, HEAD, PUT, DELETE, POST"},
+      {"/health", "GET, HEAD"},
+      {"/", "GET, HEAD"}};
+  for (const auto& [target, allowed] : resources)
+    for (const char* method : {"GET", "HEAD", "PUT", "DELETE", "POST", "PATCH", "OPTIONS"}) {
+      SCOPED_TRACE(std::string(method) + " " + target);
+      ASSERT_EQ(status_of(method, target) != 405, allowed.contains(method));
+      if (allowed.contains(method)) continue;
+      const HttpHeaders headers = route_with_body(method, target).error().headers;
+      EXPECT_STREQ(headers.back().first, "Allow");
+      EXPECT_EQ(headers.back().second, allowed);
+    }
+}
+
+TEST(HttpRoute, ARequestThatNeedsABodyNeedsALengthOrChunks) {
+  for (const auto& [method, target] : {std::pair("PUT", "/v1/s/a"),
+                                       {"POST", "/v1/s/"},
+                                       {"POST", "/v1/s/?get"},
+                                       {"POST", "/v1/s/?delete"},
+                                       {"POST", "/v1/s/?txn"}}) {
+    EXPECT_EQ(route_of({method, target}).error_or(HttpResponse()).status, 411u) << target;
+    EXPECT_TRUE(route_of({method, target, {{"transfer-encoding", "chunked"}}})) << target;
+  }
+  EXPECT_TRUE(route_of({"POST", "/v1/s/a?add=1"}));
+  EXPECT_TRUE(route_of({"DELETE", "/v1/s/a"}));
 }
 
 TEST(HttpRoute, ACursorOnlyNarrowsItsRange) {
@@ -120,7 +160,7 @@ TEST(HttpRoute, KeyspacesOfTwoClustersHaveDifferentContents) {
 RC_GTEST_PROP(HttpRoute, AnyTargetIsRoutedOrRefused, ()) {
   const auto rest =
       *rc::gen::container<std::string>(rc::gen::elementOf(std::string("/?&=%+.a0key")));
-  const auto route = route_of({"PUT", "/v1/s" + rest});
+  const auto route = route_with_body("PUT", "/v1/s" + rest);
   const bool is_sound = route ? !route->key.value_or("").empty() : route.error().status / 100 == 4;
   RC_ASSERT(is_sound);
 }
@@ -142,7 +182,7 @@ TEST(HttpAdmission, OnlyTheWholeTokenIsRight) {
 }
 
 TEST(HttpKeys, EachAnswerOfTheClusterHasItsStatus) {
-  const Route route = route_of({"PUT", "/v1/s/a"}).value();
+  const Route route = route_with_body("PUT", "/v1/s/a").value();
   const std::pair<Answer, unsigned> expected[] = {
       {Answer::ok, 204},          {Answer::invalid, 400}, {Answer::denied, 403},
       {Answer::conflict, 412},    {Answer::corrupt, 500}, {Answer::no_space, 503},
