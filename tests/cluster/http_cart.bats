@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The shopping carts and the siblings of docs/applications.md, run as they are printed there, but for the keyspace.
+# The shopping cart and the siblings of docs/applications.md, run as they are printed there, but for the keyspace.
 
 load gateways
 
@@ -19,18 +19,16 @@ create_carts() {
   kv-keyspace create "$1" "${options[@]}" --timeout 30s
 }
 
-# check_cart LANGUAGE INTERPRETER: the program adds bread and milk to Alice's cart, removes the bread,
-# and prints the cart.
-check_cart() {
+@test "the cart sets, removes and lists one user's items" {
   use_http 3
   export KV_URL=$url
   create_carts "$ap-carts"
-  code_of 'A shopping cart' "$1" | sed "s|/v1/carts/|/v1/$ap-carts/|" >program
-  assert_equal "$("$2" program | jq -c .)" '{"milk":2}'
+  code_of 'A shopping cart' bash | sed "s|/v1/carts/|/v1/$ap-carts/|" >program
+  assert_equal "$(bash program | jq -c .)" '{"milk":2}'
 
   # This user's items must stay out of Alice's cart.
   sed 's|alice|alice/2|; s|milk|crème/1+1|' program >other
-  assert_equal "$("$2" other | jq -c .)" '{"crème/1+1":2}'
+  assert_equal "$(bash other | jq -c .)" '{"crème/1+1":2}'
 
   # Two writers that do not know of each other leave nothing to merge.
   local tea=$url/v1/$ap-carts/alice/tea context
@@ -38,16 +36,8 @@ check_cart() {
   curl -fsS -X PUT -H "Kv-Context: $context" --data-binary 1 "$tea"
   curl -fsS -X PUT -H "Kv-Context: $context" --data-binary 3 "$tea"
   grep -vE '^(set|remove)_item.*alice' program >reader
-  assert_equal "$("$2" reader | jq -c .)" '{"milk":2,"tea":3}'
-  assert_equal "$(sed s/alice/ali/ reader | "$2")" '{}'
-}
-
-@test "the cart in curl sets, removes and lists one user's items" {
-  check_cart bash bash
-}
-
-@test "the cart in Python sets, removes and lists one user's items" {
-  check_cart python python3
+  assert_equal "$(bash reader | jq -c .)" '{"milk":2,"tea":3}'
+  assert_equal "$(sed s/alice/ali/ reader | bash)" '{}'
 }
 
 @test "the example of siblings merges them" {
@@ -56,20 +46,16 @@ check_cart() {
   assert_equal "$(KV_URL=$url bash program)" '["blue","red"]'
 }
 
-@test "neither cart takes a failed read for an empty cart" {
+@test "the cart does not take a failed read for an empty cart" {
   start_cluster 3 --partitions 4
   create_carts carts
   start_http http 1s
   export KV_URL=$url
   code_of 'A shopping cart' bash | grep -vE '^(set|remove)_item.*alice' >cart.sh
-  code_of 'A shopping cart' python | grep -vE '^(set|remove)_item.*alice' >cart.py
   kv-cluster stop 2
   kv-cluster stop 3
   run bash cart.sh
   assert_failure
   assert_output --partial 503
   refute_line '{}'
-  run python3 cart.py
-  assert_failure
-  assert_output --partial 503
 }
