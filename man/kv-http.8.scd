@@ -98,7 +98,7 @@ PUT stores the body unchanged, and ignores _Content-Type_. With curl, use *--dat
 newlines. A write with _Content-Encoding_, _Content-Range_ or _If-Unmodified-Since_ gets 400. *?ttl=*_DURATION_, such as _30m_,
 overrides the keyspace's time to live. With *?no-expiry*, the value never expires. No request can have both.
 
-A write replaces the key's value, as a plain *kv-put*(1) does, unless it has one of these. They cannot be combined.
+A write replaces the key's value unconditionally, unless it has one of the following. They cannot be combined.
 
 *Kv-Context:* _CONTEXT_
 	In an ap keyspace, the write replaces exactly the values of the response with this context, and a newer value stays as a
@@ -152,8 +152,10 @@ lines, and the status is one of these:
 
 The body has the rejected lines as *kv-put --rejects* writes them, and _reason_ begins with _unknown_ if a line may have been
 stored. Post that body to retry them, in parts if it is too large; a line is left out if a later one has replaced its key. Correct a
-malformed line in the original file. If all writes fail for _client.timeout_, and so do the next ones, or if the gateway stops, the remaining lines are
-rejected without being sent. An error of the whole request, such as an empty body, is reported as for a PUT.
+malformed line in the original file.
+
+kv-http rejects the remaining lines without sending them if it is stopped, or if all writes have failed for _client.timeout_ and
+the next writes fail too. An error of the whole request, such as an empty body, is reported as for a PUT.
 
 # READING AND DELETING MANY KEYS
 
@@ -237,45 +239,26 @@ _failing_. If the request lacks a required token, the body is only that one word
 
 It answers for the gateway's own data centre, so requests that fail only in another one make it _degraded_. The gateway's data
 centre is that of the first coordinator in _client.endpoint_ that answers; *kv-access add --dc* puts the right ones first. The
-metrics and the console judge all data centres.
+metrics and the console cover all data centres.
 
-If a survey of the members takes over 0.7 seconds, as it does until a failure has been noticed, _/health_ returns the previous
-result, with its age in _Age_. A probe may thus see a failure one interval late. It waits only if there is no result from the
-last 70 seconds. If all members freeze at once, the status becomes 503 about two seconds after _client.timeout_.
+If the members are slow to answer, _/health_ returns its previous result instead of waiting, with the age in _Age_. A probe may
+therefore see a failure one interval late. That result is at most 70 seconds old. If all members freeze at once, the status becomes
+503 about two seconds after _client.timeout_.
 
 _/metrics_ returns the cluster's metrics, as *kv-metrics*(1) does, and the gateway's own. If no coordinator answers, the status
 is still 200, and _kv\_cluster\_reachable_ is 0.
 
-These routes and the console need only the role _monitor_. They share one survey, which is reused for 0.8 seconds.
+These routes and the console need only the role _monitor_.
 
 # THE CONSOLE
 
-The page at _/_ shows the verdict, findings and cures of *kv-status*(1), the ring, request rates, latencies, members, keyspaces, and
-the clients, hot keys and slow requests of *kv-top*(1). It refreshes about once a second, and warns if that fails or its data is over
-seven seconds old. It loads nothing from other hosts, and cannot change the cluster. It asks for the gateway's token, if any, and
-keeps it until the tab is closed. The routes below _/console/_ are internal.
+The page at _/_ shows what *kv-status*(1) and *kv-top*(1) report, with the ring, request rates and latencies. It loads nothing
+from other hosts, and cannot change the cluster. It asks for the gateway's token, if any, and keeps it until the tab is closed.
+The routes below _/console/_ are internal.
 
-In the ring, the partitions run clockwise. Each band is one replica in its member's colour, the first outermost. Hatched replicas
-are on members that are down, and a mark on the rim shows a move.
-
-The charts show gets, puts, scans and transactions, and have a gap where the page had no data. A request that is invalid or
-denied, such as a write to a read-only or full keyspace, counts as _rejected_ and not in the rate of its kind. One that fails, or
-whose outcome is unknown, counts as _failed_.
-
-A keyspace's keys and size count one replica, before compression. The sign ≈ marks an estimate, as in a large keyspace or while a
-member is down. "Limits" shows whether the keyspace is read-only or protected, its ttl, and the use of its size limit.
-While N, R or W changes, an arrow leads from its present value to its final one, as in _3 → 4_.
-
-"List keys" shows the keys with a prefix. "Look up a key" shows the first 4 KiB of a value and, if the gateway's client has the
-role _admin_, its replicas as *kv-explain*(1) does. A value is shown in hexadecimal if it is not UTF-8, is blank, or has control
-characters other than tabs and line ends. The console shows no keys or values if the gateway serves none, as with the role _monitor_.
-
-In a value that is shown as text, a small box marks a newline (↵), a carriage return (CR), a tab (→), and a space at the end of a
-line (·). Other invisible characters appear as their code points, such as U+200B. A character that is not in Unicode's normal form C
-is followed by its code points. The boxes are not part of the text that you copy.
-
-In a key, the console writes a backslash as _\\\\_, and a byte as _\\xNN_ if it is invisible or not text, or is a leading, trailing
-or repeated space. The field for a key or prefix reads the same notation.
+The console can also list keys and show the first 4 KiB of a value, unless the gateway serves no keys, as with the role _monitor_.
+With the role _admin_, it shows a key's replicas as *kv-explain*(1) does. Small boxes in a value mark invisible characters, and are
+not part of the text that you copy.
 
 # ACCESS
 
@@ -284,11 +267,13 @@ or repeated space. The field for a key or prefix reads the same notation.
 	files and CORS preflight requests are exempt.
 
 *Local users*
-	To listen on TCP, even on the loopback, kv-http needs a token or _http.allow\_local\_users_, which admits every user of the
-	host. Only a gateway that uses unencrypted TCP endpoints of the cluster, as any user could, needs neither. Without either, it starts only if its client has the role _monitor_, or if no coordinator answers within
-	_client.timeout_ or five seconds, whichever is less. In the second case it logs _serves\_only\_status_. In both, it serves
-	_/health_, _/metrics_ and the console, and answers requests for keys with 403 until it is restarted, whatever the role becomes.
-	While that role is not _monitor_, _/health_ fails.
+	To serve keys on TCP, even on the loopback, kv-http needs a token or _http.allow\_local\_users_, which admits every user of the
+	host. The exception is a gateway that uses unencrypted TCP endpoints of the cluster, because any user could use those directly.
+
+	Without a token or that setting, kv-http starts only if its client has the role _monitor_, or if no coordinator answers within
+	_client.timeout_ or five seconds, whichever is less. If none answers, it logs _serves\_only\_status_. It then serves _/health_,
+	_/metrics_ and the console, and answers requests for keys with 403 until it is restarted, even if the client's role changes.
+	_/health_ fails while that role is not _monitor_.
 
 *TLS*
 	With _http.certificate\_file_, all endpoints need TLS 1.2 or newer. kv-http listens beyond the loopback only with TLS and a
@@ -381,25 +366,18 @@ An error's body is a line of text with the reason.
 :  at least 1 KiB a second, with no pause of five seconds
 |  connections, their memory and idle time
 :  _http.connections\_max_, _http.memory_ and _http.idle\_timeout_ (*kv.toml*(5))
-|  waiting lookups of replicas
+|  the console's waiting lookups of replicas
 :  8
 
-To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file.
-If a request is too slow, or a chunked body is over 8 MiB too large, the connection is closed.
+To store larger values, raise _value\_bytes\_max_ on all members and in the gateway's file. If a request is too slow, or a chunked
+body is over 8 MiB too large, the connection is closed.
 
 At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
 occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.
 
-Above _http.memory_, kv-http answers the largest unfinished upload with 503, or closes the connection that holds the most. A
-write that is under way is never cut off. Scans, watches and *?get* pause while their client does not read. As JSON, a value can
-be six times its size, so memory is reserved while they await values from the cluster: 13 MiB for one of them, and up
-to 32 MiB for many. If _http.memory_ is small, so is the reserve, which never exceeds three quarters of it.
-
-Some memory is reserved for _/health_ and _/metrics_, and new requests get 503 earlier:
-
-- a PUT, if unfinished writes use three quarters of the memory;
-- a bulk load, *?get* or *?delete*, if requests and responses use half, or others of these an eighth;
-- any request, if more than 128, plus 8 for each MiB of _http.memory_, wait for their response.
+New requests get 503 before _http.memory_ is used up, so that _/health_ and _/metrics_ still work. Above that limit, kv-http answers
+the largest unfinished upload with 503, or closes the connection that holds the most. A write that is under way is never cut off.
+Scans, watches and *?get* pause while their client does not read.
 
 # OPERATION
 
