@@ -4,14 +4,6 @@
 load gateways
 load redis_gateway
 
-# A real Redis, on the Unix socket $real.
-start_real_redis() {
-  real=$KV_CLUSTER_DIR/real-$BATS_TEST_NUMBER.sock
-  redis-server --port 0 --unixsocket "$real" --save '' "$@" >real.log 3>&- &
-  started+=($!)
-  await 20 test -S "$real"
-}
-
 @test "redis-cli: a string is kv's value, --pipe loads, and --scan lists" {
   use_redis 3
   local began=$SECONDS
@@ -62,6 +54,15 @@ start_real_redis() {
 @test "Symfony's locks, and the tagged caches of Symfony and Laravel work unchanged" {
   use_redis 3
   php "$BATS_TEST_DIRNAME/redis/frameworks.php" "$port"
+}
+
+# bats test_tags=libraries
+@test "a sliding window, a token bucket and a lock admit through two gateways what they admit in Redis" {
+  use_redis 3
+  local first=$port
+  start_redis second 30s
+  start_real_redis
+  run_script redis/admission.py "$real" "$first" "$port"
 }
 
 @test "random commands on several keys get the replies that a real Redis gives" {

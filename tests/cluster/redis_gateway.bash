@@ -26,6 +26,14 @@ use_redis() {
   start_redis redis 30s "${@:2}"
 }
 
+# A real Redis, on the Unix socket $real.
+start_real_redis() {
+  real=$KV_CLUSTER_DIR/real-$BATS_TEST_NUMBER.sock
+  redis-server --port 0 --unixsocket "$real" --save '' "$@" >real.log 3>&- &
+  started+=($!)
+  await 20 test -S "$real"
+}
+
 # assert_ttl KEY SECONDS SINCE: the key got this ttl after $SECONDS was SINCE.
 assert_ttl() {
   local ttl
