@@ -14,8 +14,16 @@ kv-import-redis - copy the keys of a running Redis, with their expiry
 Redis, works even if Redis's memory is full, and needs no gateway. The keyspace must be a cp keyspace without a default time to
 live.
 
-_SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or the absolute path of a Unix socket. URLs and TLS are not
-supported. The command warns if other databases have keys, or if _SOURCE_ is a replica that has lost its master.
+_SOURCE_ is _HOST_[:_PORT_], with 6379 as the default port, or the absolute path of a Unix socket. The prefix *rediss://* selects
+TLS, and *redis://* changes nothing. A user, password or database cannot be part of _SOURCE_; use the options for them. The command
+warns if other databases have keys.
+
+With TLS, the certificate must be valid for _HOST_, and be signed by a CA of the system or of *--ca-file*. That of a shard may
+instead be valid for the shard's announced address. Client certificates are not supported.
+
+A replica must be in sync with its master when the import begins and when it ends, and must allow INFO, which shows that. The import
+exits 3 if the replica's link is down, if the source is loading its data, or if it changes its role or its master meanwhile. The
+copy lacks the writes that the replica has not yet received. If the master is lost for good, run REPLICAOF NO ONE on the replica first.
 
 If _SOURCE_ is a node of a Redis Cluster, each shard is copied from its master's announced address, with the same password. That
 needs CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.
@@ -24,7 +32,8 @@ The copy is not a snapshot; for an exact one, stop the application's writes. A s
 those that Redis no longer has. A time to live is cut to 36,500 days.
 
 Strings, hashes, sets, sorted sets and lists are copied. That includes HyperLogLogs, bitmaps and geo indexes, whose commands
-kv-redis lacks. Other types, such as streams, are left behind.
+kv-redis lacks. Other types, such as streams, are left behind. So is a hash with fields that expire (HEXPIRE, since Redis 7.4 and
+Valkey 9). The user needs the right to run HTTL on such a server.
 
 # OUTPUT
 
@@ -37,6 +46,12 @@ below. A key that Redis lists twice is counted twice.
 
 *changed its type*, *changed its expiry*
 	The key got another type, or got or lost its expiry, while it was being read.
+
+*expiring fields*
+	The hash has a field with an expiry of its own, which kv-redis does not support. Every such key is named on stderr.
+
+*changed its fields*
+	The hash lost a field each time that it was read, so its fields may be ones that expire. Every such key is named on stderr.
 
 *malformed*
 	The source's reply is not one that Redis gives for the type.
@@ -64,6 +79,9 @@ If the import ends early, the last line begins with "the import is incomplete". 
 *--user* _NAME_
 	The Redis user that the password belongs to. It needs *--password-file*.
 
+*--ca-file* _FILE_
+	Trust the CA certificates in _FILE_, which is in PEM, and not those of the system. It needs *rediss://*.
+
 *--keep-existing*
 	Do not overwrite keys that the keyspace already has. They are counted as _there already_, not as left behind.
 
@@ -88,15 +106,15 @@ If the import ends early, the last line begins with "the import is incomplete". 
 	Nothing was left behind.
 
 *1*
-	The copy is finished, but some keys were left behind for their type or size.
+	The copy is finished, but some keys were left behind; see *OUTPUT*.
 
 *2*
-	The usage or a setting is wrong, the password's file cannot be read, the keyspace is missing or unsuitable, or Redis refused a
-	command.
+	The usage or a setting is wrong, the password's file or the CA file cannot be read, the keyspace is missing or unsuitable,
+	Redis's certificate is not trusted, or Redis refused a command.
 
 *3*
-	Redis or the cluster did not answer, or the keyspace was emptied or dropped meanwhile. Some keys may have been copied; run the
-	command again.
+	Redis or the cluster did not answer, Redis is loading or is a replica that is not in sync, or the keyspace was emptied or dropped
+	meanwhile. Some keys may have been copied; run the command again.
 
 *4*
 	A put got no answer in time, and may have been stored. Run the command again.
@@ -119,6 +137,12 @@ If the import ends early, the last line begins with "the import is incomplete". 
 $ kv-import-redis localhost:6379
 copied into keyspace redis: hash 1, set 2, string 2001
 left behind: stream 1
+```
+
+From a managed service that has a CA of its own:
+
+```
+$ kv-import-redis rediss://redis.example.com:6380 --ca-file ca.pem --password-file secret
 ```
 
 # SEE ALSO

@@ -38,6 +38,7 @@ room_sources += files(
   'execution/script_times.cc',
   'import/import_source.cc',
   'import/redis_import.cc',
+  'import/source_link.cc',
   'redis_daemon.cc',
   'redis_metrics.cc',
   'scripts/lua_bit.cc',

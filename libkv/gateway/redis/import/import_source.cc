@@ -1,11 +1,11 @@
 #include "libkv/gateway/redis/import/import_source.h"
 
-#include <cerrno>
+#include <array>
 #include <span>
 #include <sstream>
+#include <utility>
 
 #include <hiredis/hiredis.h>
-#include <poll.h>
 
 #include "libkv/cli/units.h"
 #include "libkv/gateway/gateway_settings.h"
@@ -13,37 +13,39 @@
 
 namespace kv::redis {
 
+namespace {
+
+/// Returns the value of a field in the reply to INFO.
+std::optional<std::string> info_field(BytesView info, const std::string& name) {
+  const size_t line = info.find("\n" + name + ":");
+  if (line == BytesView::npos) return std::nullopt;
+  const BytesView rest = info.substr(line + name.size() + 2);
+  return std::string(rest.substr(0, rest.find_first_of("\r\n")));
+}
+
+}  // namespace
+
 BytesView text_of(const redisReply& reply) {
   return {reply.str, reply.len};
 }
 
 Result<Source> Source::open(const ImportOptions& options, const std::string& address,
                             Duration timeout) {
-  const timeval time{timeout / 1s, timeout % 1s / 1us};
-  std::string host = address;
-  if (host.find("://") != std::string::npos || host.find('@') != std::string::npos)
-    return fail(ErrorKind::invalid,
-                "SOURCE is HOST[:PORT] or a socket's path, and no URL: see "
-                "--database, --user and --password-file");
-  const size_t colon =
-      host.ends_with(']') || host.starts_with('/') ? std::string::npos : host.rfind(':');
-  const uint64_t port =
-      colon == std::string::npos ? 6379 : parse_number(host.substr(colon + 1)).value_or(0);
-  if (port == 0 || port > UINT16_MAX)
-    return fail(ErrorKind::invalid,
-                printable(host) + ": the port must be a number from 1 to 65535");
-  host = host.substr(0, colon);
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  KV_ASSIGN(const SourceAddress named, SourceAddress::parse(options.source));
+  KV_ASSIGN(const SourceAddress node, SourceAddress::parse(address));
+  if (options.ca_file && !node.has_tls)
+    return fail(ErrorKind::invalid, "--ca-file needs TLS: write SOURCE as rediss://HOST[:PORT]");
   Source source;
-  source.host_ = host.starts_with('/') ? "localhost" : host;
+  source.host_ = node.is_path() ? "localhost" : node.host;
+  source.scheme_ = node.has_tls ? "rediss://" : "";
   source.name_ = "Redis at " + printable(address);
-  source.context_ = {host.starts_with('/')
-                         ? redisConnectUnixWithTimeout(host.c_str(), time)
-                         : redisConnectWithTimeout(host.c_str(), static_cast<int>(port), time),
-                     redisFree};
-  if (source.context_->err != 0)
-    return fail(ErrorKind::unavailable, source.name_ + ": " + source.context_->errstr);
-  redisSetTimeout(source.context_.get(), time);
+  source.reader_.reset(redisReaderCreate(), redisReaderFree);
+  Status linked = source.link_.connect(node, timeout);
+  // The shards of a managed cluster may announce IP addresses, and share the certificate of its
+  // name.
+  if (linked && node.has_tls)
+    linked = source.link_.start_tls({node.host, named.host}, options.ca_file);
+  if (!linked) return fail(linked.error().kind, source.name_ + ": " + linked.error().what);
   if (options.password_file) {
     KV_ASSIGN(const std::string password, read_secret(*options.password_file));
     KV_TRY(source.call(options.user ? Arguments{"AUTH", *options.user, password}
@@ -60,52 +62,71 @@ void Source::send(const Arguments& arguments) {
     starts.push_back(argument.data());
     sizes.push_back(argument.size());
   }
-  redisAppendCommandArgv(context_.get(), static_cast<int>(starts.size()), starts.data(),
-                         sizes.data());
+  char* command = nullptr;
+  const auto size = redisFormatCommandArgv(&command, static_cast<int>(starts.size()), starts.data(),
+                                           sizes.data());
+  unsent_.append(command, static_cast<size_t>(size));
+  redisFreeCommand(command);
 }
 
 Result<SourceReply> Source::receive() {
-  void* got = nullptr;
-  while (redisGetReplyFromReader(context_.get(), &got) != REDIS_OK || got == nullptr)
-    if (context_->err != 0 || !move_bytes())
-      return fail(
-          ErrorKind::unavailable,
-          name_ + ": " + (errno == EAGAIN ? "no answer within --timeout" : context_->errstr));
-  SourceReply reply(static_cast<redisReply*>(got), freeReplyObject);
-  const BytesView why = text_of(*reply);
-  if (reply->type != REDIS_REPLY_ERROR || why.starts_with("WRONGTYPE")) return reply;
-  for (const char* passing : {"MOVED", "ASK", "CLUSTERDOWN"})
-    if (why.starts_with(passing))
-      return fail(ErrorKind::unavailable,
-                  name_ + ": " + printable(why) +
-                      ": run the import again when the Redis Cluster is stable");
-  const bool is_denied =
-      why.starts_with("NOAUTH") || why.starts_with("WRONGPASS") || why.starts_with("NOPERM");
-  return fail(
-      is_denied ? ErrorKind::denied : ErrorKind::invalid,
-      name_ + ": " + printable(why) + (is_denied ? " (see --password-file and --user)" : ""));
+  KV_ASSIGN(SourceReply reply, next_reply());
+  if (reply->type != REDIS_REPLY_ERROR || text_of(*reply).starts_with("WRONGTYPE")) return reply;
+  return fail(error_of(text_of(*reply)));
 }
 
-bool Source::move_bytes() {
-  constexpr int kStallMilliseconds = 20;
-  errno = 0;
-  for (int is_done = 0; is_done == 0;)
-    if (redisBufferWrite(context_.get(), &is_done) != REDIS_OK) return false;
-  pollfd input{context_->fd, POLLIN, 0};
-  if (on_stall && ::poll(&input, 1, kStallMilliseconds) == 0) on_stall();
-  errno = 0;
-  return redisBufferRead(context_.get()) == REDIS_OK;
+Error Source::error_of(BytesView error_reply) const {
+  const BytesView code = error_reply.substr(0, error_reply.find(' '));
+  const std::string what = name_ + ": " + printable(error_reply);
+  if (code == "MOVED" || code == "ASK" || code == "CLUSTERDOWN")
+    return {ErrorKind::unavailable,
+            what + ": run the import again when the Redis Cluster is stable"};
+  if (code == "LOADING" || code == "MASTERDOWN" || code == "BUSY")
+    return {ErrorKind::unavailable, what + ": run the import again when it serves its data"};
+  if (code == "NOAUTH" || code == "WRONGPASS" || code == "NOPERM")
+    return {ErrorKind::denied, what + " (see --password-file and --user)"};
+  return {ErrorKind::invalid, what};
+}
+
+Result<SourceReply> Source::next_reply() {
+  if (failure_) return fail(*failure_);
+  Result<SourceReply> reply = exchange();
+  if (reply) {
+    has_replied_ = true;
+    return reply;
+  }
+  failure_.emplace(ErrorKind::unavailable,
+                   name_ + ": " + reply.error().what + (has_replied_ ? "" : link_.tls_advice()));
+  return fail(*failure_);
+}
+
+/// It sends only when the replies have run out, so that commands leave in batches.
+Result<SourceReply> Source::exchange() {
+  for (;;) {
+    void* reply = nullptr;
+    if (redisReaderGetReply(reader_.get(), &reply) != REDIS_OK)
+      return fail(ErrorKind::unavailable, reader_->errstr);
+    if (reply != nullptr) return SourceReply(static_cast<redisReply*>(reply), freeReplyObject);
+    KV_TRY(link_.write(std::exchange(unsent_, {})));
+    std::array<char, 16U << 10> buffer{};
+    KV_ASSIGN(const size_t count, link_.read(buffer));
+    redisReaderFeed(reader_.get(), buffer.data(), count);
+  }
+}
+
+std::optional<std::string> Source::hello_field(BytesView name) {
+  const Result<SourceReply> hello = call({"HELLO", "2"});
+  for (size_t i = 0; hello && i + 1 < (*hello)->elements; i += 2)
+    if (text_of(*(*hello)->element[i]) == name)
+      return std::string(text_of(*(*hello)->element[i + 1]));
+  return std::nullopt;
 }
 
 /// Any command may be forbidden or renamed, so this tries several. Returns nothing if none tells.
 std::optional<bool> Source::is_cluster_node() {
-  if (const auto hello = call({"HELLO", "2"})) {
-    for (size_t i = 0; i + 1 < (*hello)->elements; i += 2)
-      if (text_of(*(*hello)->element[i]) == "mode")
-        return text_of(*(*hello)->element[i + 1]) == "cluster";
-  }
+  if (const auto mode = hello_field("mode")) return mode == "cluster";
   if (const auto info = call({"INFO"}))
-    return text_of(**info).find("cluster_enabled:1") != BytesView::npos;
+    return info_field(text_of(**info), "cluster_enabled") == "1";
   return std::nullopt;
 }
 
@@ -127,7 +148,8 @@ Result<SlotRanges> Source::slot_ranges() {
     const int64_t first = range->element[0]->integer, last = range->element[1]->integer;
     std::string host(text_of(*range->element[2]->element[0]));
     if (host.empty()) host = host_;
-    ranges[{first, last}] = host + ":" + std::to_string(range->element[2]->element[1]->integer);
+    ranges[{first, last}] =
+        scheme_ + host + ":" + std::to_string(range->element[2]->element[1]->integer);
     slots += last - first + 1;
   }
   if (slots == kSlots) return ranges;
@@ -143,18 +165,45 @@ Status Source::check_no_slot_moves() {
               name_ + " is moving a slot: run the import again when the Redis Cluster is stable");
 }
 
+Result<std::string> Source::replication_id() {
+  const Result<SourceReply> info = call({"INFO"});
+  if (!info) {
+    if (info.error().kind == ErrorKind::unavailable) return fail(info.error());
+    if (hello_field("role") != "replica") return "";
+    return fail(info.error().kind,
+                "the source is a replica, and only INFO shows whether it has its master's data: "
+                "allow INFO, or import from the master: " +
+                    info.error().what);
+  }
+  // The link is also down during a full resynchronization, until the data is loaded.
+  const std::optional<std::string> link = info_field(text_of(**info), "master_link_status");
+  if (!link) return "";
+  if (link == "up") return info_field(text_of(**info), "master_replid").value_or("unknown");
+  return fail(ErrorKind::unavailable,
+              name_ +
+                  " is a replica that is not in sync with its master, so keys may be missing or "
+                  "old: import from the master, or wait until INFO shows master_link_status:up");
+}
+
+Result<bool> Source::has_field_expiry(const std::string& hash) {
+  if (has_field_expiry_) return *has_field_expiry_;
+  send({"HTTL", hash, "FIELDS", "1", "any"});
+  KV_ASSIGN(const SourceReply reply, next_reply());
+  // An unknown command gets ERR. After any other error, the command itself will be tried.
+  has_field_expiry_ = reply->type != REDIS_REPLY_ERROR || !text_of(*reply).starts_with("ERR ");
+  return *has_field_expiry_;
+}
+
 std::vector<std::string> Source::warnings(uint64_t database) {
   std::vector<std::string> found;
   if (!is_cluster_node().has_value())
     found.push_back(name_ +
-                    " refuses HELLO and INFO, so it may be only one shard of a Redis Cluster");
+                    " refuses HELLO and INFO, so it may be only one shard of a Redis Cluster, or a "
+                    "replica that lacks its master's data");
   const Result<SourceReply> info = call({"INFO"});
   std::istringstream lines(info ? std::string(text_of(**info)) : "");
   std::string others;
   for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("master_link_status:down"))
-      found.push_back(name_ +
-                      " is a replica without a link to its master, so keys may be missing or old");
     const size_t end = line.find(":keys=");
     if (line.starts_with("db") && end != std::string::npos &&
         line.substr(2, end - 2) != std::to_string(database))

@@ -1,5 +1,6 @@
 #include "libkv/gateway/redis/import/redis_import.h"
 
+#include <algorithm>
 #include <csignal>
 #include <map>
 #include <set>
@@ -95,6 +96,12 @@ class Import {
     size_t size = 0;  ///< Bytes of a string, or elements of another type.
   };
 
+  /// A key that has been read, with the put that stores it.
+  struct Fetched {
+    Found found;
+    msg::ClientPut put;
+  };
+
   bool must_stop() const {
     return code_ == ExitCode::denied || code_ == ExitCode::unavailable ||
            code_ == ExitCode::unknown || lacks_keyspace_;
@@ -138,10 +145,11 @@ class Import {
   }
 
   Status copy_node() {
+    KV_ASSIGN(const std::string history, source_.replication_id());
     for (const std::string& warning : source_.warnings(options_.database))
       messages_.say("warning: " + warning);
     // The puts in flight would time out while the Redis stalls.
-    source_.on_stall = [this] { window_.finish(); };
+    source_.on_stall([this] { window_.finish(); });
     std::string cursor = "0";
     do {
       KV_ASSIGN(const SourceReply page,
@@ -153,12 +161,15 @@ class Import {
       for (const redisReply* key : std::span(page->element[1]->element, page->element[1]->elements))
         keys.push_back({std::string(text_of(*key)), ""});
       KV_TRY(choose(&keys));
-      KV_TRY(copy(keys));
+      KV_TRY(copy(std::move(keys)));
       const Instant now = session_.clock().now();
       if (progress_.is_due(now)) progress_.show("copied " + std::to_string(copied_keys()), now);
     } while (cursor != "0" && !must_stop());
-    return cursor == "0" ? Status()
-                         : fail(ErrorKind::unavailable, "not all keys were read: run it again");
+    if (cursor != "0") return fail(ErrorKind::unavailable, "not all keys were read: run it again");
+    KV_ASSIGN(const std::string history_after, source_.replication_id());
+    if (history_after == history) return {};
+    return fail(ErrorKind::unavailable,
+                "the source has changed its role or its master meanwhile: run the import again");
   }
 
   /// Removes the keys that kv cannot hold, without fetching their values.
@@ -188,8 +199,27 @@ class Import {
     return {};
   }
 
-  /// It uses no MULTI, which a Redis refuses when its memory is full.
-  Status copy(const std::vector<Found>& keys) {
+  Status copy(std::vector<Found> keys) {
+    constexpr int kReadsMax = 5;
+    for (int reads = 0; reads < kReadsMax && !keys.empty(); ++reads) {
+      KV_ASSIGN(std::vector<Fetched> hashes, fetch(keys));
+      KV_ASSIGN(keys, store_hashes(std::move(hashes)));
+    }
+    for (const Found& found : keys)
+      leave_by_name(found, "changed its fields",
+                    "its fields kept disappearing, and may be ones that expire; stop its writers, "
+                    "and run the import again");
+    return {};
+  }
+
+  /// Reads the keys and stores them, except for hashes whose fields might expire. It sends an HTTL
+  /// for each of those, and returns them. It uses no MULTI, which a Redis refuses when its memory
+  /// is full.
+  Result<std::vector<Fetched>> fetch(const std::vector<Found>& keys) {
+    const auto hash = std::ranges::find(keys, "hash", &Found::type);
+    KV_ASSIGN(const bool fields_may_expire,
+              hash == keys.end() ? Result<bool>(false) : source_.has_field_expiry(hash->key));
+    std::vector<Fetched> hashes;
     KV_ASSIGN(const WallTime asked, session_.agreed_time());
     for (const Found& found : keys) {
       source_.send({"PTTL", found.key});
@@ -211,25 +241,63 @@ class Import {
       } else if (!is_gone && left != -2ms && (ttl_before->integer < 0) != (left < 0ms)) {
         leave("changed its expiry");  // The value may belong to either.
       } else if (left != -2ms && !is_gone) {
-        store(found, value, left < 0ms ? std::nullopt : std::optional(asked + left));
+        std::optional<msg::ClientPut> put =
+            put_of(found, value, left < 0ms ? std::nullopt : std::optional(asked + left));
+        if (put && fields_may_expire && found.type == "hash") {
+          ask_field_ttls(found.key, value);
+          hashes.push_back({found, std::move(*put)});
+        } else if (put) {
+          window_.add(found, std::move(*put));
+        }
       }
     }
-    return {};
+    return hashes;
   }
 
-  void store(const Found& found, const redisReply& reply, std::optional<WallTime> expiry) {
+  void ask_field_ttls(const std::string& key, const redisReply& hash) {
+    Arguments command{"HTTL", key, "FIELDS", std::to_string(hash.elements / 2)};
+    for (size_t i = 0; i < hash.elements; i += 2) command.emplace_back(text_of(*hash.element[i]));
+    source_.send(command);
+  }
+
+  /// Receives the replies to HTTL, and stores the hashes whose fields are all permanent. Returns
+  /// those that must be read again: a field that is gone by now may have expired.
+  Result<std::vector<Found>> store_hashes(std::vector<Fetched> hashes) {
+    std::vector<Found> changed;
+    for (Fetched& hash : hashes) {
+      KV_ASSIGN(const SourceReply reply, source_.receive());
+      const std::span ttls(reply->element, reply->elements);
+      if (std::ranges::any_of(ttls, [](const redisReply* ttl) { return ttl->integer >= 0; }))
+        leave_by_name(hash.found, "expiring fields",
+                      "it has fields that expire, which kv-redis does not support; give each a key "
+                      "of its own, or remove their expiry with HPERSIST");
+      else if (!ttls.empty() &&
+               std::ranges::all_of(ttls, [](const redisReply* ttl) { return ttl->integer == -1; }))
+        window_.add(hash.found, std::move(hash.put));
+      else
+        changed.push_back(std::move(hash.found));
+    }
+    return changed;
+  }
+
+  /// Returns nothing if the key is left behind.
+  std::optional<msg::ClientPut> put_of(const Found& found, const redisReply& reply,
+                                       std::optional<WallTime> expiry) {
     const std::optional<Value> value = imported_value(found.type, reply);
     if (!value) {
       leave("malformed");
-      return;
+      return std::nullopt;
     }
     auto put = session_.request<msg::ClientPut>();
     put.value = SharedBytes(encode_value(*value));
-    if (put.value.size() > session_.settings().value_bytes_max) return leave_oversized(found);
+    if (put.value.size() > session_.settings().value_bytes_max) {
+      leave_oversized(found);
+      return std::nullopt;
+    }
     put.key = SharedBytes::copy_of(found.key);
     if (expiry) put.expires_at = *expiry;
     if (options_.keep_existing) put.condition = ConditionKind::absent;
-    window_.add(found, std::move(put));
+    return put;
   }
 
   void on_stored(const Found& found, const msg::PutDone& done) {
@@ -253,6 +321,12 @@ class Import {
                         ? "is left behind: a key must have 1 to 1024 bytes"
                         : "is left behind: its value is over value_bytes_max, which is " +
                               format_size(session_.settings().value_bytes_max));
+  }
+
+  /// It names every key, because no command of Redis lists such keys.
+  void leave_by_name(const Found& found, const std::string& kind, const std::string& reason) {
+    leave(kind);
+    messages_.say(found.key, "is left behind: " + reason);
   }
 
   /// Returns true for the first ten of a kind.

@@ -13,9 +13,9 @@
 namespace kv::redis {
 
 struct ImportOptions {
-  std::string source;  ///< `HOST[:PORT]`, or the path of a socket.
+  std::string source;  ///< See SourceAddress::parse.
   uint64_t database = 0;
-  std::optional<std::string> user, password_file;
+  std::optional<std::string> user, password_file, ca_file;
   std::string pattern = "*";
   bool keep_existing = false;
   bool one_node = false;  ///< Of a Redis Cluster, only the named master is copied.
