@@ -24,6 +24,7 @@ instead be valid for the shard's announced address. Client certificates are not 
 A replica must be in sync with its master when the import begins and when it ends, and must allow INFO, which shows that. The import
 exits 3 if the replica's link is down, if the source is loading its data, or if it changes its role or its master meanwhile. The
 copy lacks the writes that the replica has not yet received. If the master is lost for good, run REPLICAOF NO ONE on the replica first.
+If a source allows neither HELLO nor INFO, the import cannot tell that it is a replica, and only warns.
 
 If _SOURCE_ is a node of a Redis Cluster, each shard is copied from its master's announced address, with the same password. That
 needs CLUSTER SLOTS and CLUSTER NODES. The import exits 3 if a shard cannot be reached, or if slots move meanwhile.

@@ -53,8 +53,8 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	requests with R = 1 or W = 1.
 
 	Data that only this member had is lost, such as puts with W = 1, and the plan warns if W replicas of a partition would be dead.
-	Such a loss needs *accept-loss*. Until the replicas are rebuilt, the loss of another disk may need it, too. The change is refused if the member is alive, even if
-	only this command can reach it, or if the voters would lose their majority.
+	It also says if that is a known loss, which needs *accept-loss* (*kv-consistency*(7)). Until the replicas are rebuilt, the loss of
+	another disk may need it, too. The change is refused if the member is alive, even if only this command can reach it, or if the voters would lose their majority.
 
 *standby* _MEMBERS_, *active* _MEMBERS_
 	A standby gives its replicas to the others, but stays a member. *active* gives it its share again.

@@ -82,7 +82,8 @@ gateway see them. The commands of a pipeline succeed or fail one by one.
 
 A client may close its connection without waiting for the replies. All that the gateway has received is still carried out. Once the
 gateway has seen the close, later commands that name one of the written keys wait until then, and get TRYAGAIN after _client.timeout_.
-This does not hold at another gateway, or for keys that a script does not declare.
+This does not hold at another gateway, or for keys that a script does not declare. The gateway sees a close behind unread input
+only while its connections hold less than an eighth of _redis.memory_.
 
 MGET, EXISTS and TOUCH are atomic at any size. Beyond the *LIMITS* of a transaction, they read their keys in parts, and then check that
 those have not changed. If more keys keep changing than a transaction holds, they get TRYAGAIN after _client.timeout_.
@@ -99,7 +100,7 @@ The parts run in order, and end at the first failure. With _redis.always\_atomic
 _redis.atomic\_multi = false_ is faster, but splits those commands in every database, and keeps the order only for each key. A
 pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that is not split, are still atomic.
 
-An empty key, or one of over 1,024 bytes, counts as missing, and a command that may create it gets LIMIT. That error, or a value that is
+An empty key, or one of over 1,024 bytes, counts as missing, and a command that would give it a value gets LIMIT. That error, or a value that is
 too large, undoes the whole script or MULTI. If a MULTI has only one key or is split, a value that is too large fails only its command.
 
 A WATCH may miss a write that changes nothing. AUTH, HELLO, SELECT of

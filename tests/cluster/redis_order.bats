@@ -20,6 +20,15 @@ run_scenario() {
   run_scenario read_beside_writes
 }
 
+@test "MGET and EXISTS stay atomic beyond the keys and the bytes of a transaction" {
+  run_scenario read_many_beside_writes
+}
+
+@test "a closed connection's pipeline is carried out before a later command on its keys" {
+  use_redis 3
+  run_script redis/contention.py abandon_pipelines "$port" "$port" "$(<redis.pid)"
+}
+
 @test "a script or MULTI that writes too much is refused before it takes the memory" {
   use_redis 1
   cli setrange page 999999 x

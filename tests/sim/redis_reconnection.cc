@@ -33,7 +33,7 @@ RedisReconnection draw_reconnection(const std::string& prefix, History& history,
   const std::string key = prefix + "0";
   RedisReconnection both;
   std::vector<size_t> increments;  // The places of their replies.
-  for (uint64_t left = 1 + random.below(40); left > 0; --left) {
+  for (uint64_t left = random.chance(0.3) ? 1 : 1 + random.below(40); left > 0; --left) {
     std::vector<redis::Arguments>& commands = both.abandoned.commands;
     const uint64_t number = left == 1 ? 0 : random.below(6);
     const bool is_multi = random.chance(0.1);

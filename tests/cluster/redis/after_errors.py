@@ -33,7 +33,7 @@ def failed_select():
 
 
 def failed_watch():
-    refused = ["WATCH", "a", ""]
+    refused = ["WATCH", "a", *range(1024)]
     assert not increments("other", refused)
     client.call(*refused)
     assert increments("other")
@@ -41,7 +41,7 @@ def failed_watch():
     assert not increments("a")
     client.call(*refused)
     assert increments("a", ["WATCH", "a"])
-    pipeline(["WATCH", "a"], ["WATCH", ""])
+    pipeline(["WATCH", "a"], ["WATCH", *range(1024)])
     assert not increments("a")
 
 

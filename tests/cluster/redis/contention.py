@@ -4,9 +4,13 @@ usage: contention.py SCENARIO FIRST_ADDRESS SECOND_ADDRESS [FIRST_PID]
 """
 
 import concurrent.futures
+import fcntl
 import os
 import signal
+import socket
+import struct
 import sys
+import termios
 import threading
 
 from resp import Connection
@@ -71,6 +75,44 @@ def read_beside_writes(pool):
             counts = [int(connection.receive()[1]) for _ in keys]
             assert counts == sorted(counts), counts
     return others
+
+
+def read_many_beside_writes(pool):
+    connection = Connection(ADDRESSES[1], timeout=120)
+    large = [f"large:{i}" for i in range(6)]
+    for key in large:
+        assert connection.call("SET", key, "x" * 900000) == ("+", b"OK")
+    pair = [["MSET", "a", 1, "b", 1], ["MSET", "a", 2, "b", 2], ["DEL", "a", "b"]]
+    others = [pool.submit(repeat, ADDRESSES[0], command) for command in pair]
+    for between in (range(2500), large):
+        for _ in range(8):
+            values = connection.call("MGET", "a", *between, "b")[1]
+            assert values[0] == values[-1], (values[0], values[-1])
+    for _ in range(8):
+        assert connection.call("EXISTS", "a", *range(2500), "b")[1] in (b"0", b"2")
+    return others
+
+
+def abandon_pipelines(_):
+    """The gateway is stopped meanwhile, so it finds the close behind more input than it reads ahead."""
+    pid = int(sys.argv[4])
+    for resets in (False, True):
+        first, second = (Connection(ADDRESSES[0], timeout=120) for _ in range(2))
+        for connection in (first, second):
+            assert connection.call("DEL", "views") in [(":", b"0"), (":", b"1")]
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            first.send(*[["APPEND", "views", "x"]] * 2200, ["SET", "session", "signed-in"])
+            while fcntl.ioctl(first.socket, termios.TIOCOUTQ, bytes(4)) != bytes(4):
+                pass
+            first.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", resets, 0))
+            first.input.close()
+            first.socket.close()
+            second.send(["DEL", "session"], ["STRLEN", "views"])
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        assert [second.receive(), second.receive()] == [(":", b"1"), (":", b"2200")]
+    return []
 
 
 def script_on_busy_keys(pool):

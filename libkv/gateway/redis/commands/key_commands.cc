@@ -9,9 +9,10 @@ namespace kv::redis {
 
 namespace {
 
-/// Returns false for a write that leaves a missing key as it is, such as DEL, HDEL or EXPIRE.
+/// Returns false for a write that leaves a missing key as it is, such as DEL, HDEL or EXPIRE. For a
+/// command that needs several keys at once, only its run can tell (key_set.h).
 bool may_create_key(const KeyCommand& command, const Arguments& arguments) {
-  if (command.spread != KeySpread::one) return !deletes(command);
+  if (command.spread != KeySpread::one) return places_of(command).step == 2;
   Random random(0);
   KeyState missing{.random = &random};  // No value fits into it.
   return command.run(missing, arguments).is_error() || missing.exists();
@@ -21,9 +22,7 @@ std::optional<Reply> check_key(const KeyCommand& command, const Arguments& argum
                                BytesView key) {
   if (is_possible_key(key) || !command.writes || !may_create_key(command, arguments))
     return std::nullopt;
-  return limit_error(Limit::key_bytes,
-                     "a key must have 1 to " + std::to_string(limits::key_bytes_max) +
-                         " bytes, and this one has " + std::to_string(key.size()));
+  return impossible_key_error(key.size());
 }
 
 }  // namespace

@@ -1,5 +1,9 @@
 #include "libkv/gateway/redis/commands/limit_errors.h"
 
+#include <format>
+
+#include "libkv/base/limits.h"
+
 namespace kv::redis {
 
 Reply limit_error(Limit limit, const std::string& text) {
@@ -11,6 +15,12 @@ Reply limit_error(Limit limit, const std::string& text) {
 bool is_size_error(const Reply& reply) {
   const std::optional<Limit> limit = limit_of(reply);
   return limit == Limit::key_bytes || limit == Limit::value_bytes;
+}
+
+Reply impossible_key_error(size_t bytes) {
+  return limit_error(Limit::key_bytes,
+                     std::format("a key must have 1 to {} bytes, and this one has {}",
+                                 limits::key_bytes_max, bytes));
 }
 
 Reply reply_too_large_error() {

@@ -42,6 +42,7 @@ inline std::optional<Limit> limit_of(const Reply& reply) {
 /// Returns true for the errors about the size of a key or a value.
 bool is_size_error(const Reply& reply);
 
+Reply impossible_key_error(size_t bytes);
 Reply reply_too_large_error();
 Reply too_many_keys_error(size_t keys_max);
 Reply pattern_too_long_error();

@@ -8,11 +8,15 @@
 // Closes are numbered, and a command waits only for the closes before it was read, and before that
 // of its own connection. So no two commands wait for each other, and none starves.
 //
+// Many clients may each send one write to the same key, and close at once. These writes must still
+// share their puts. So a plain write need not wait for one that is already in the key's queue.
+//
 // Pure. Not thread-safe.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <utility>
@@ -33,14 +37,14 @@ class ClosedConnections : public std::enable_shared_from_this<ClosedConnections>
     Write& operator=(const Write&) = delete;
     ~Write();
 
-    /// About how much memory it takes once it is entered.
-    size_t bytes() const { return marks_.size() * 96; }
+    size_t bytes() const { return marks_.capacity() * sizeof(uint64_t); }
 
    private:
     friend class ClosedConnections;
-    const Footprint::Marks marks_;
+    Footprint::Marks marks_;
     std::shared_ptr<ClosedConnections> table_;  // Null until it is entered.
     uint64_t close_ = 0;
+    bool is_queued_ = false;
   };
 
   /// Counts a close, and returns the number of those before it.
@@ -48,22 +52,35 @@ class ClosedConnections : public std::enable_shared_from_this<ClosedConnections>
   uint64_t closes() const { return closes_; }
   /// Enters a write of the connection for which add_close() has returned `close`.
   void enter(Write& write, uint64_t close);
+  /// An entered write with one key will keep its place in that key's queue.
+  void note_queued(Write& write);
 
   /// Returns true if one of the first `closes` closed connections has a write that holds one of
-  /// the marks. take_woken() then returns `wake` once it is worth asking again.
-  bool blocks(const Footprint::Marks& awaited, uint64_t closes, std::function<void()> wake);
+  /// the marks that the command awaits. take_woken() then returns `wake` once it is worth asking
+  /// again. If the command goes straight into its key's queue, it may follow a write that is there.
+  bool blocks(const Footprint& command, uint64_t closes, bool joins_queue,
+              std::function<void()> wake);
   std::vector<std::function<void()>> take_woken() { return std::exchange(woken_, {}); }
-  bool is_empty() const { return holds_.empty(); }
+  bool is_empty() const { return holds_.empty() && large_writes_.empty(); }
 
  private:
+  using Waiters = std::vector<std::function<void()>>;
   struct Hold {
-    size_t writes = 0;
-    std::vector<std::function<void()>> waiters;
+    size_t writes = 0, unqueued = 0;
+    Waiters waiters;
   };
 
+  /// An entry in `holds_` for each of its marks would take several times the memory of the
+  /// commands.
+  static bool is_large(const Write& write) { return write.marks_.size() > 16; }
+  void remove(Write& write);
+  void wake(Waiters* waiters);
+  Waiters* find_blocker(uint64_t mark, uint64_t closes, bool joins_queue);
+
   uint64_t closes_ = 0;
-  std::map<std::pair<uint64_t, uint64_t>, Hold> holds_;  // By mark, and then by close.
-  std::vector<std::function<void()>> woken_;
+  std::map<std::pair<uint64_t, uint64_t>, Hold> holds_;       // By mark, and then by close.
+  std::list<std::pair<const Write*, Waiters>> large_writes_;  // Their marks are sorted.
+  Waiters woken_;
 };
 
 }  // namespace kv::redis

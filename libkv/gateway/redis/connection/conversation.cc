@@ -90,11 +90,10 @@ void Conversation::end_input() {
 // The order among connections.
 
 void Conversation::note_footprint() {
-  auto [awaits, holds] = footprints_.next(*next_);
-  next_awaits_ = std::move(awaits);
+  next_footprint_ = is_authenticated() ? footprints_.next(*next_) : Footprint();
   closes_before_next_ = shared_.closed->closes();
-  if (holds.empty()) return;
-  next_write_ = std::make_shared<ClosedConnections::Write>(std::move(holds));
+  if (next_footprint_.holds.empty()) return;
+  next_write_ = std::make_shared<ClosedConnections::Write>(std::move(next_footprint_.holds));
   if (own_close_) shared_.closed->enter(*next_write_, *own_close_);
 }
 
@@ -104,11 +103,21 @@ void Conversation::enter_begun_writes() {
     if (const auto write = slot.write.lock()) shared_.closed->enter(*write, *own_close_);
 }
 
-/// After the end of the input, it enters all unfinished writes. A stranger must not hold up others.
+/// Once no more commands can come, it enters all unfinished writes. A stranger must not hold up
+/// others.
 void Conversation::enter_writes() {
-  if (!input_has_ended_ || own_close_ || !is_authenticated()) return;
-  enter_begun_writes();
-  if (has_stopped_) return;
+  if (expects_input()) return;
+  if (!own_close_ && (is_authenticated() || has_stopped_)) {
+    enter_begun_writes();
+    if (!has_stopped_) enter_unbegun_writes();
+  }
+  if (has_stopped_) unparsed_writes_.reset();
+  // No other command can join it in a run, which might be done again.
+  if (own_close_ && has_lone_write_ && slots_.size() == 1 && !has_unbegun_input())
+    if (const auto write = slots_.front().write.lock()) shared_.closed->note_queued(*write);
+}
+
+void Conversation::enter_unbegun_writes() {
   if (next_write_) shared_.closed->enter(*next_write_, *own_close_);
   RequestParser parser = parser_;
   FootprintFinder footprints = footprints_;
@@ -134,7 +143,8 @@ bool Conversation::is_behind_closed_connection() {
     self->wake_();
   };
   return awaits_wake_ = shared_.closed->blocks(
-             next_awaits_, std::min(closes_before_next_, own_close_.value_or(UINT64_MAX)), wake);
+             next_footprint_, std::min(closes_before_next_, own_close_.value_or(UINT64_MAX)),
+             next_footprint_.is_plain_write && slots_.empty(), wake);
 }
 
 // Input and output.
@@ -191,6 +201,7 @@ bool Conversation::parse_next() {
       is_oversized_ ? limit_error(Limit::request, error.what) : Reply::error(error.what);
   protocol_error_ = reply.text;
   if (error.kind == ErrorKind::invalid) add_slot(0, Overlap::freely)(reply);
+  enter_writes();
   return false;
 }
 
@@ -251,6 +262,7 @@ bool Conversation::advance() {
     const Duration waited = in_line_since_ ? shared_.link.now() - *in_line_since_ : Duration();
     in_line_since_.reset();
     if (share) waits_since_.reset();
+    has_lone_write_ = next_footprint_.is_plain_write && slots_.empty();
     Arguments arguments = *std::exchange(next_, std::nullopt);
     Respond respond =
         add_slot(bytes_of(arguments), overlap, std::move(share), std::move(next_write_));

@@ -27,7 +27,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
         id_(id),
         wake_(std::move(wake)),
         dispatcher_(std::make_shared<Dispatcher>(shared, id)),
-        footprints_(shared.settings.databases) {}
+        footprints_(shared.settings) {}
   Conversation(const Conversation&) = delete;
   Conversation& operator=(const Conversation&) = delete;
   /// The commands that have begun are still carried out.
@@ -84,6 +84,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   bool parse_next();
   void note_footprint();
   void enter_begun_writes();
+  void enter_unbegun_writes();
   void enter_writes();
   bool is_behind_closed_connection();
   bool has_waited_too_long();
@@ -106,7 +107,9 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   size_t input_taken_ = 0, output_taken_ = 0;
   std::optional<Arguments> next_;  // Parsed, and not yet begun.
   FootprintFinder footprints_;
-  Footprint::Marks next_awaits_;
+  Footprint next_footprint_;
+  bool has_lone_write_ =
+      false;  // The latest command is a plain write, and found no other in flight.
   std::shared_ptr<ClosedConnections::Write> next_write_;  // Null unless next_ may write.
   uint64_t closes_before_next_ = 0;
   std::optional<uint64_t> own_close_;                          // Set once its writes were entered.

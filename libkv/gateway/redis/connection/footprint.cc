@@ -50,14 +50,17 @@ void FootprintFinder::add_database(const std::string& keyspace, bool writes, Foo
 Footprint FootprintFinder::next(const Arguments& arguments) {
   const std::string name = lower_case(arguments[0]);
   Footprint own;
+  if (transaction_ && transaction_->awaits.size() > marks_max_) transaction_.emplace();
   Footprint* footprint = transaction_ ? &*transaction_ : &own;
   if (const KeyCommand* command = find_key_command(name)) {
     if (!has_arity(command->arity, arguments.size())) return {};
     if (command->spread == KeySpread::one) {
       add_key(arguments[1], command->writes, footprint);
+      own.is_plain_write = command->writes && !transaction_;
     } else {
       for (const size_t position : key_positions(*command, arguments))
         add_key(arguments[position], command->writes, footprint);
+      own.is_plain_write = deletes(*command) && arguments.size() == 2 && !transaction_;
     }
   } else if (name.starts_with("eval")) {
     add_script(arguments, !name.ends_with("_ro"), footprint);

@@ -8,6 +8,7 @@
 
 #include "libkv/base/inline_vector.h"
 #include "libkv/gateway/redis/commands/arguments.h"
+#include "libkv/gateway/redis/redis_settings.h"
 
 namespace kv::redis {
 
@@ -18,17 +19,20 @@ struct Footprint {
   using Marks = InlineVector<uint64_t, 2>;
 
   Marks awaits;
-  Marks holds;  ///< Empty unless it may write.
+  Marks holds;                  ///< Empty unless it may write.
+  bool is_plain_write = false;  ///< It is a command for one key, and no script or MULTI.
 };
 
 /// Follows SELECT and MULTI by itself, so it can run ahead of the dispatcher.
 class FootprintFinder {
  public:
-  /// `databases` must outlive it.
-  explicit FootprintFinder(const std::vector<std::string>& databases) : databases_(databases) {}
+  /// The settings must outlive it.
+  explicit FootprintFinder(const RedisSettings& settings)
+      : databases_(settings.databases),
+        marks_max_(settings.request_bytes_max() / sizeof(std::string)) {}
 
-  /// Call it for each command, in order. The keys of a MULTI belong to its EXEC. A script has only
-  /// those that it declares.
+  /// Call it for each command of an authenticated client, in order. The keys of a MULTI belong to
+  /// its EXEC. A script has only those that it declares.
   Footprint next(const Arguments& arguments);
 
  private:
@@ -38,6 +42,7 @@ class FootprintFinder {
   Footprint follow_connection(const std::string& name, const Arguments& arguments);
 
   const std::vector<std::string>& databases_;
+  const size_t marks_max_;  // A MULTI with more keys is refused.
   size_t database_ = 0;
   std::optional<Footprint> transaction_;
 };

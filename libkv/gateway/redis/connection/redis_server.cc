@@ -170,11 +170,14 @@ void RedisServer::wake(uint64_t id) {
 }
 
 /// Once the client has closed, it takes all that is left, which the socket's buffer bounds. Other
-/// connections can then wait for those commands.
+/// connections can then wait for those commands. If memory is short, the input stays in the socket
+/// instead, because a connection that is dropped loses its commands.
 void RedisServer::read(Connection& connection, bool has_closed) {
   Conversation& conversation = *connection.conversation;
+  connection.has_closed |= has_closed;
   do {
-    if (!(has_closed ? conversation.expects_input() : conversation.wants_input())) return;
+    const bool drains = has_closed && held_bytes_ < shared_.settings.gateway.memory_bytes_max / 8;
+    if (!(drains ? conversation.expects_input() : conversation.wants_input())) return;
     const ssize_t count = connection.tls
                               ? connection.tls->receive(buffer_)
                               : ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
@@ -182,6 +185,8 @@ void RedisServer::read(Connection& connection, bool has_closed) {
     if (count <= 0) return conversation.end_input();
     connection.active_at = shared_.link.now();
     conversation.receive({buffer_.data(), static_cast<size_t>(count)});
+    connection.held_bytes += static_cast<size_t>(count);
+    held_bytes_ += static_cast<size_t>(count);
   } while (has_closed);
 }
 
@@ -221,8 +226,12 @@ void RedisServer::advance(uint64_t id) {
   held_bytes_ += held - std::exchange(connection.held_bytes, held);
   if (held > kHeldBytesMax + 2 * shared_.settings.request_bytes_max())
     return drop(id, "it does not read its replies");
+  // A close that was seen is reported until the socket is read, so it counts only while there is
+  // room.
+  const bool awaits_close =
+      connection.has_closed ? conversation.wants_input() : conversation.expects_input();
   const uint32_t events = (conversation.wants_input() ? uint32_t{EPOLLIN} : 0) |
-                          (conversation.expects_input() ? uint32_t{EPOLLRDHUP} : 0) |
+                          (awaits_close ? uint32_t{EPOLLRDHUP} : 0) |
                           (conversation.output().empty() ? 0 : uint32_t{EPOLLOUT});
   poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);
 }

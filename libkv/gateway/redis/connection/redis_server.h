@@ -51,7 +51,8 @@ class RedisServer {
     size_t held_bytes = 0;
     bool is_woken = false;
     bool lingers = false;
-    bool is_broken = false;  ///< Its replies are discarded.
+    bool has_closed = false;  ///< The client has, although input may be left.
+    bool is_broken = false;   ///< Its replies are discarded.
   };
 
   void poll_for(int socket, uint64_t id, uint32_t before, uint32_t events) const;

@@ -313,6 +313,7 @@ void CommandSequence::on_failure(Run run, const Reply& error) {
   }
   if (!first.reads_in_parts && first.job->reads_in_parts_after(error)) {
     run.front().reads_in_parts = true;
+    run.front().first_since.reset();
     return put_back(std::move(run));
   }
   if (!first.job->splits_after(error)) return fail(first, error);

@@ -25,7 +25,10 @@ uint64_t KeySet::writes() const {
 
 /// Returns null if the key cannot be used.
 KeySet::Entry* KeySet::find(const std::string& key, Need need) {
-  if (!is_possible_key(key)) return &(impossible_ = {absent_});
+  if (!is_possible_key(key)) {
+    impossible_key_bytes_ = key.size();
+    return &(impossible_ = {absent_});
+  }
   auto found = entries_.find(key);
   if (found == entries_.end()) {
     if (!options_.may_guess || (need == Need::optional && !options_.takes_optional_keys))
@@ -124,6 +127,9 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
   for (Entry* entry : entries) save(entry);
   if (command.spread == KeySpread::one) renew_tag(states[0]);
   Reply reply = run_on_states(command, arguments, states);
+  if (impossible_.state.exists() && !key_error_)
+    key_error_ = impossible_key_error(impossible_key_bytes_);
+  if (key_error_) return *key_error_;
   for (Entry* entry : entries) {
     cut_expiry(&entry->state);
     count_write(entry);
@@ -139,6 +145,7 @@ void KeySet::count_write(Entry* entry) {
 }
 
 std::optional<Reply> KeySet::exceeded_limit() const {
+  if (key_error_) return key_error_;
   if (has_overflowed_) return too_many_keys_error(options_.keys_max);
   if (has_written_too_much_) return too_many_bytes_error(bytes_max());
   return std::nullopt;

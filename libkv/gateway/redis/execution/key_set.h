@@ -90,7 +90,7 @@ class KeySet {
   /// True if more keys were required than a transaction may have.
   bool has_overflowed() const { return has_overflowed_; }
   /// Returns an error once the run has needed more keys, or has written more bytes, than a
-  /// transaction may have. Nothing may then be stored.
+  /// transaction may have, or has created a key that kv cannot store. Nothing may then be stored.
   std::optional<Reply> exceeded_limit() const;
   /// True if a script has listed keys. A listing may be older than the snapshot.
   bool has_listed() const { return has_listed_; }
@@ -135,6 +135,8 @@ class KeySet {
   const Options options_;
   std::map<std::string, Entry> entries_;
   Entry impossible_;  // It stands for each key that kv cannot store, and is always missing.
+  size_t impossible_key_bytes_ = 0;
+  std::optional<Reply> key_error_;  // A command has created such a key.
   Lookups lookups_;
   size_t declared_ = 0, unread_bytes_ = 0, written_bytes_ = 0;
   std::vector<std::string> required_keys_;  // Undeclared ones, in the order of their first use.

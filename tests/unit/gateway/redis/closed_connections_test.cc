@@ -1,6 +1,7 @@
 #include "libkv/gateway/redis/connection/closed_connections.h"
 
 #include <format>
+#include <ranges>
 
 #include "tests/unit/gateway/redis/transactional_cluster.h"
 
@@ -82,6 +83,42 @@ TEST_F(ClosedConnectionsTest, TheBegunWritesOfADroppedConnectionComeFirst) {
   dropped->advance();
   dropped.reset();
   EXPECT_EQ(run("del k"), ":1");
+}
+
+TEST_F(ClosedConnectionsTest, SoDoThoseBeforeAQuitOrAProtocolError) {
+  for (const std::string end : {"quit\n", "*x\r\n"}) {
+    const auto ended = closed_.emplace_back(std::make_shared<Conversation>(shared_, ++ids_, [] {}));
+    ended->receive("incr a\nincr b\nset k v\n" + end);
+    ended->advance();
+    EXPECT_EQ(run_later("del k"), ":1");
+  }
+}
+
+TEST_F(ClosedConnectionsTest, ManyKeysTakeLittleMemory) {
+  std::string writes;
+  for (int i = 0; i < 3000; ++i) writes += std::format("del key{}\n", i);
+  abandon(writes + "set k v");
+  EXPECT_LT(closed_[0]->held_bytes(), 2 * writes.size());
+  send("incr other");
+  for (int i = 0; i < 10; ++i) step();
+  EXPECT_EQ(client_->output(), ":1\r\n");
+  EXPECT_EQ(run_later("del k"), ":1 :1");
+}
+
+TEST_F(ClosedConnectionsTest, LoneWritesToOneKeyShareTheirPutsAndKeepTheirOrder) {
+  std::string expected;
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    const auto each = closed_.emplace_back(std::make_shared<Conversation>(shared_, ++ids_, [] {}));
+    each->receive(std::format("append k {}\n", letter));
+    each->end_input();
+    expected += letter;
+  }
+  for (size_t turn = 0; turn < closed_.size(); ++turn) {
+    for (const auto& each : closed_ | std::views::reverse) each->advance();
+    shared_.advance();
+  }
+  EXPECT_EQ(run_later("mget k j"), "*2 " + expected + " $-1");
+  EXPECT_EQ(shared_.queues.counters().puts, 1U);
 }
 
 TEST_F(ClosedConnectionsTest, ACommandWaitsNoLongerThanTheTimeout) {

@@ -44,7 +44,9 @@ TEST_F(ErrorCausesTest, AnImpossibleKeyIsMissingUnlessACommandWouldCreateIt) {
     EXPECT_EQ(with_key("watch {0} a\nmulti\nget {0}\nexec"), "+OK +OK +QUEUED *1 $-1");
     EXPECT_EQ(with_key("set {0} v\nincr {0}\nsadd {0} m\nmset a 3 {0} v\nrename a {0}"),
               "-LIMIT -LIMIT -LIMIT -LIMIT -LIMIT");
-    EXPECT_EQ(with_key("del a {0} b s"), ":3");
+    EXPECT_EQ(with_key("lmpop 1 {0} left\nsunionstore b {0}\nsunionstore {0} s\nsmove s {0} m"),
+              "*-1 :0 -LIMIT -LIMIT");
+    EXPECT_EQ(with_key("del a {0} b s"), ":2");
     EXPECT_EQ(cluster_.values, Values());
   }
 }
