@@ -186,7 +186,7 @@ A GET without a key streams a range of keys in order, as *kv-scan --jsonl* does.
 *?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
 expires has its _expiry_, also without *?expiry*.
 
-A scan needs at least one of these parameters other than *?siblings*, or *?cursor*; an empty *?prefix* selects all keys. Otherwise it
+A scan needs *?cursor* or one of these parameters, of which *?siblings* alone is not enough. An empty *?prefix* selects all keys. Without one, the request
 gets 400, so that a lookup whose key is empty or a dot never returns other keys.
 
 With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If

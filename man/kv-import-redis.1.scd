@@ -115,13 +115,13 @@ If the import ends early, the last line begins with "the import is incomplete". 
 
 *3*
 	Redis or the cluster did not answer, Redis is loading or is a replica that is not in sync, or the keyspace was emptied or dropped
-	meanwhile. Some keys may have been copied; run the command again.
+	meanwhile. Some keys may have been copied. Follow the error's advice, if it has any, and run the command again.
 
 *4*
 	A put got no answer in time, and may have been stored. Run the command again.
 
 *7*
-	Redis needs a password or refused it, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or
+	Redis needs a password, refused it or does not let its user run a command, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or
 	key.
 
 *8*

@@ -80,13 +80,15 @@ in one page, unless they are over 1,000 and over a given COUNT. Sets are listed 
 Each command, MULTI and script is atomic, and a connection's commands take effect in their order, as the clients of every
 gateway see them. The commands of a pipeline succeed or fail one by one.
 
-A client may close its connection without waiting for the replies. All that the gateway has received is still carried out. Once the
+A client may close its connection without waiting for the replies. All that the gateway has received is still carried out, although it can
+fail like any pipeline (*ERRORS*), and the client then never learns of that. Once the
 gateway has seen the close, later commands that name one of the written keys wait until then, and get TRYAGAIN after _client.timeout_.
-This does not hold at another gateway, or for keys that a script does not declare. The gateway sees a close behind unread input
-only while its connections hold less than an eighth of _redis.memory_.
+This does not hold at another gateway, or for keys that a script does not declare. A close arrives behind all that the client has
+sent. The gateway reads up to 4 MiB ahead in order to see it, while its connections hold less than an eighth of _redis.memory_. After a
+longer pipeline, wait for the replies before you reconnect.
 
 MGET, EXISTS and TOUCH are atomic at any size. Beyond the *LIMITS* of a transaction, they read their keys in parts, and then check that
-those have not changed. If more keys keep changing than a transaction holds, they get TRYAGAIN after _client.timeout_.
+those have not changed. A few busy keys cannot disturb that. If further keys keep changing, they get TRYAGAIN after _client.timeout_.
 
 Anything else that exceeds these limits fails, and changes nothing, with these exceptions:
 
@@ -100,8 +102,9 @@ The parts run in order, and end at the first failure. With _redis.always\_atomic
 _redis.atomic\_multi = false_ is faster, but splits those commands in every database, and keeps the order only for each key. A
 pipeline can then release a lock before its earlier writes are stored. Scripts, and a MULTI that is not split, are still atomic.
 
-An empty key, or one of over 1,024 bytes, counts as missing, and a command that would give it a value gets LIMIT. That error, or a value that is
-too large, undoes the whole script or MULTI. If a MULTI has only one key or is split, a value that is too large fails only its command.
+An empty key, or one of over 1,024 bytes, counts as missing. A command that would give it a value gets LIMIT, and so does any SET or MSET of it.
+That error, or a value that is too large, undoes a whole MULTI, and a script that does not catch it. If a MULTI has only one key or is
+split, a value that is too large fails only its command.
 
 A WATCH may miss a write that changes nothing. AUTH, HELLO, SELECT of
 another database, and the commands on whole databases are not allowed in a MULTI.
@@ -142,18 +145,19 @@ undeclared key too many, only that call fails.
 
 At one gateway, no two scripts get the same microsecond from TIME. If the clocks of the gateways agree, a script never gets an earlier
 time than a script whose writes it reads. A script that builds key names from TIME needs more round trips, and may wait a few
-milliseconds before it commits.
+milliseconds before it commits. If such a script, or one that names keys after a counter, competes for one key at several gateways, it
+gets much slower, and may get TRYAGAIN. Declare its keys, or keep its entries in a sorted set.
 
 The language is Lua 5.1, with the libraries of Redis 7.0. These differences are known:
 
 - There is no _getfenv_, _setfenv_ or _newproxy_, and _redis.acl\_check\_cmd_ fails. _redis.log_ and _redis.set\_repl_ do nothing.
 - In a table with a key of 32 bytes or more, _pairs_, _cjson_ and _cmsgpack_ may take the keys in another order than in Redis.
   Thousands of such strings that differ in only a few bytes also make a script slow.
-- The settings of _cjson_ and the seed of _math.random_ last for one run, and TIME stands still during it.
+- The settings of _cjson_ and the seed of _math.random_ last for one run.
 
 A script that raises or returns an error keeps its earlier writes, as in Redis, and its error arrives unchanged. But a script is undone if
-it reaches one of its *LIMITS*, or if it fails after one of its calls has got an error that is listed under *ERRORS*. The reply is then
-that error. Each gateway caches the newest 16 MiB of scripts for EVALSHA.
+it exceeds its time, its memory or the size of a transaction (*LIMITS*). It is also undone if one of its calls has got an error that is
+listed under *ERRORS*, and it then ends with any error. The reply is then the gateway's error. Each gateway caches the newest 16 MiB of scripts for EVALSHA.
 
 # ERRORS
 
@@ -252,10 +256,11 @@ not count scripts, cached collections or the program, so allow a container 1.5 t
 ; include daemon-readiness
 
 It also starts without the cluster or a keyspace, and then logs _database\_not\_served_. PING does not ask the cluster; use GET
-for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, for at most _client.timeout_ plus one second.
+for a health check. On SIGTERM or SIGINT it finishes the commands that it has begun, and all those of closed
+connections, for at most _client.timeout_ plus one second.
 
 The log goes to stderr in the format of *kv-node*(8). The warning _connection\_dropped_ says why a client was disconnected.
-INFO shows this gateway's counters, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists
+INFO shows this gateway's counters, such as _keyspace\_hits_ and _keyspace\_misses_, and an estimate of each database's keys that is a few seconds old. _/usr/share/doc/kv/metrics.md_ lists
 the metrics.
 
 # OPTIONS

@@ -29,6 +29,12 @@ run_scenario() {
   run_script redis/contention.py abandon_pipelines "$port" "$port" "$(<redis.pid)"
 }
 
+@test "TIME advances within a script" {
+  use_redis 1
+  local now="local function now() local t = redis.call('time') return t[1] * 1000 + math.floor(t[2] / 1000) end"
+  assert_equal "$(cli eval "$now local first = now() while now() == first do end return 1" 0)" 1
+}
+
 @test "a script or MULTI that writes too much is refused before it takes the memory" {
   use_redis 1
   cli setrange page 999999 x

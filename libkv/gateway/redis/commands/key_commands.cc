@@ -118,6 +118,10 @@ Reply join_replies(KeySpread spread, std::span<Reply> replies) {
   return Reply::integer(sum);
 }
 
+bool counts_lookups(const KeyCommand& command) {
+  return !command.writes || command.name.starts_with("get");
+}
+
 bool deletes(const KeyCommand& command) {
   return command.name == "del" || command.name == "unlink";
 }

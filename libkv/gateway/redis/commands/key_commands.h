@@ -82,6 +82,8 @@ std::optional<Reply> check_pairs(const KeyCommand& command, const Arguments& arg
 std::vector<Arguments> split_by_key(const KeyCommand& command, Arguments arguments);
 /// Makes one reply of those for each key. Any error wins.
 Reply join_replies(KeySpread spread, std::span<Reply> replies);
+/// True if INFO counts its keys as hits or misses.
+bool counts_lookups(const KeyCommand& command);
 bool deletes(const KeyCommand& command);
 /// True if a client may conclude from it that a cache's tag needs no flush. Such a command asks
 /// whether a key exists, or returns, counts or moves members that the caller has not named.

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kWindowMax = 512;
 constexpr size_t kCostlyWeight = 32;
 constexpr size_t kSmallReplyBytes = 4096;
-constexpr size_t kReadAheadBytes = 64u << 10;
+constexpr size_t kReadAheadBytes = 64u << 10, kFarReadAheadBytes = 4U << 20;
 constexpr size_t kArgumentsMax = 1U << 20;
 constexpr RequestLimits kLimitsBeforeAuthentication{16u << 10, 10};
 constexpr Duration kTurnTimeMax = 2ms;
@@ -153,10 +153,11 @@ bool Conversation::is_blocked_by_output() const {
   return output().size() >= thresholds.redis_unread_reply_bytes;
 }
 
-bool Conversation::wants_input() const {
-  const size_t most = is_blocked_by_output() && is_authenticated()
-                          ? shared_.settings.request_bytes_max()
-                          : kReadAheadBytes;
+bool Conversation::wants_input(bool has_spare_memory) const {
+  const size_t most = !is_authenticated()      ? kReadAheadBytes
+                      : is_blocked_by_output() ? shared_.settings.request_bytes_max()
+                      : has_spare_memory       ? kFarReadAheadBytes
+                                               : kReadAheadBytes;
   return expects_input() && unparsed() < most;
 }
 

@@ -36,8 +36,9 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   void receive(BytesView bytes);
   /// No more comes. Whole commands that have arrived are still carried out.
   void end_input();
-  /// Begins no more commands.
+  /// Begins no more commands, unless the client has closed and so cannot send them elsewhere.
   void stop() {
+    if (input_has_ended_) return;
     has_stopped_ = true;
     shared_.work.withdraw(id_);
   }
@@ -48,8 +49,9 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   void take_output(size_t bytes);
 
   bool expects_input() const { return !input_has_ended_ && !has_stopped_; }
-  /// True if it also has room for that.
-  bool wants_input() const;
+  /// True if it also has room for that. With spare memory it reads far ahead, since a client's
+  /// close arrives only behind all that it has sent.
+  bool wants_input(bool has_spare_memory = false) const;
   /// If so, advance() must be called now and then, so that it can end the wait.
   bool is_waiting() const { return waits_since_ || blocked_since_; }
   bool is_blocked_by_output() const;

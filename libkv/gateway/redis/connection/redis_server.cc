@@ -176,8 +176,9 @@ void RedisServer::read(Connection& connection, bool has_closed) {
   Conversation& conversation = *connection.conversation;
   connection.has_closed |= has_closed;
   do {
-    const bool drains = has_closed && held_bytes_ < shared_.settings.gateway.memory_bytes_max / 8;
-    if (!(drains ? conversation.expects_input() : conversation.wants_input())) return;
+    const bool drains = has_closed && has_spare_memory();
+    if (!(drains ? conversation.expects_input() : conversation.wants_input(has_spare_memory())))
+      return;
     const ssize_t count = connection.tls
                               ? connection.tls->receive(buffer_)
                               : ::recv(connection.socket.get(), buffer_.data(), buffer_.size(), 0);
@@ -228,9 +229,9 @@ void RedisServer::advance(uint64_t id) {
     return drop(id, "it does not read its replies");
   // A close that was seen is reported until the socket is read, so it counts only while there is
   // room.
-  const bool awaits_close =
-      connection.has_closed ? conversation.wants_input() : conversation.expects_input();
-  const uint32_t events = (conversation.wants_input() ? uint32_t{EPOLLIN} : 0) |
+  const bool wants_input = conversation.wants_input(has_spare_memory());
+  const bool awaits_close = connection.has_closed ? wants_input : conversation.expects_input();
+  const uint32_t events = (wants_input ? uint32_t{EPOLLIN} : 0) |
                           (awaits_close ? uint32_t{EPOLLRDHUP} : 0) |
                           (conversation.output().empty() ? 0 : uint32_t{EPOLLOUT});
   poll_for(connection.socket.get(), id, std::exchange(connection.events, events), events);

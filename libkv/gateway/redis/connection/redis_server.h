@@ -62,6 +62,9 @@ class RedisServer {
   void reload();
   void begin_stop();
   void wake(uint64_t id);
+  bool has_spare_memory() const {
+    return held_bytes_ < shared_.settings.gateway.memory_bytes_max / 8;
+  }
   void read(Connection& connection, bool has_closed);
   void write(Connection& connection);
   void advance(uint64_t id);

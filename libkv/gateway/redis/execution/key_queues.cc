@@ -294,11 +294,8 @@ void KeyQueues::run_operation(Queue& queue, Waiting& waiting, KeyState& state,
   const std::vector<KeyStep>& steps = waiting.operation.steps;
   if (steps.size() == 1 && steps[0].is_plain() && is_possible_key(steps[0].arguments[1])) {
     const uint64_t writes = state.writes;
-    if (steps[0].command->writes) {
-      renew_tag(&state);
-    } else {
-      waiting.outcome.lookups.count(state);
-    }
+    if (counts_lookups(*steps[0].command)) waiting.outcome.lookups.count(state);
+    if (steps[0].command->writes) renew_tag(&state);
     Reply reply = steps[0].command->run(state, steps[0].arguments);
     cut_expiry(&state);
     *reply_bytes += reply.bytes();

@@ -120,10 +120,9 @@ Reply KeySet::run_on_entries(const KeyCommand& command, const Arguments& argumen
     entries.push_back(entry);
     states.push_back(&entry->state);
   }
-  if (!command.writes) {
+  if (counts_lookups(command))
     for (const KeyState* state : states) lookups_.count(*state);
-    return run_on_states(command, arguments, states);
-  }
+  if (!command.writes) return run_on_states(command, arguments, states);
   for (Entry* entry : entries) save(entry);
   if (command.spread == KeySpread::one) renew_tag(states[0]);
   Reply reply = run_on_states(command, arguments, states);

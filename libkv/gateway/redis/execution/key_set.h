@@ -74,9 +74,11 @@ class KeySet {
 
   /// Runs a command on all of its keys. REQUIRES: check_arguments().
   Reply run(const KeyCommand& command, const Arguments& arguments, Need need = Need::required);
-  /// Returns the time for one script.
-  WallTime take_time() { return options_.times != nullptr ? options_.times->next() : absent_.now; }
-  /// Returns the lookups of the commands that only read, since the last call.
+  /// Returns the time for one call of TIME.
+  WallTime take_time(bool is_same_script = false) const {
+    return options_.times != nullptr ? options_.times->next(is_same_script) : absent_.now;
+  }
+  /// Returns the lookups of the commands that read, since the last call.
   Lookups take_lookups() { return std::exchange(lookups_, {}); }
   /// Runs SCAN or KEYS. REQUIRES: it has the right number of arguments.
   Reply list(const Arguments& arguments);

@@ -28,7 +28,8 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
       const auto [found, is_new] = keys_.try_emplace(step.arguments[1], &step);
       if (is_new && is_possible_key(found->first)) order_.push_back(&found->second);
     }
-    snapshot_keys_ = std::min(order_.size(), thresholds.redis_transaction_keys);
+    // With fewer keys, it is their values that did not fit into one snapshot.
+    if (order_.size() > snapshot_keys_max_) snapshot_keys_ = snapshot_keys_max_;
   }
   PartedRead(const PartedRead&) = delete;
   PartedRead& operator=(const PartedRead&) = delete;
@@ -59,16 +60,18 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
 
   /// Step 2.
   void read_snapshot() {
-    was_halved_ = false;
+    was_split_ = false;
     send_all(std::ranges::to<Part>(std::span(order_).first(snapshot_keys_)), false,
              &PartedRead::check_parts);
   }
 
-  /// Step 3. If the snapshot was too large, its keys were read in halves, and it is taken again
+  /// Step 3. If the snapshot was too large, its keys were read in parts, and it is taken again
   /// with fewer.
   void check_parts() {
-    if (was_halved_) {
+    if (was_split_) {
+      const bool are_all_busy = order_[snapshot_keys_ - 1]->changes > 0;
       snapshot_keys_ /= 2;
+      if (are_all_busy) snapshot_keys_max_ = snapshot_keys_;
       return read_parts();
     }
     if (KV_PLANTED(redis_skip_check_of_parts)) return finish();
@@ -79,6 +82,9 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
     if (std::ranges::all_of(checked_keys(),
                             [](const Key* key) { return key->version.has_value(); }))
       return finish();
+    const auto busy =
+        std::ranges::count_if(order_, [](const Key* key) { return key->changes > 0; });
+    snapshot_keys_ = std::min(static_cast<size_t>(busy), snapshot_keys_max_);
     if (shared_.link.now() < deadline_) return read_parts();
     done_({.failure = unavailable_error("others kept changing its keys: read fewer at a time")});
   }
@@ -136,9 +142,9 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
   /// Returns an error, or nothing.
   std::optional<Reply> take(const Part& part, const msg::PutDone& done) {
     if (done.answer == Answer::invalid && part.size() > 1) {
-      for (const auto& half : part | std::views::chunk((part.size() + 1) / 2))
-        unsent_.push_back(std::ranges::to<Part>(half));
-      was_halved_ = true;
+      for (const auto& quarter : part | std::views::chunk((part.size() + 3) / 4))
+        unsent_.push_back(std::ranges::to<Part>(quarter));
+      was_split_ = true;
       return std::nullopt;
     }
     if (done.answer != Answer::ok)
@@ -185,13 +191,13 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
   const bool reads_values_;
   std::unordered_map<BytesView, Key> keys_;
   Part order_;  // The keys that kv can store. Step 2 reads the first `snapshot_keys_`.
-  size_t snapshot_keys_ = 0;
+  size_t snapshot_keys_ = 0, snapshot_keys_max_ = thresholds.redis_transaction_keys;
   size_t reply_bytes_ = 0;
 
   // These concern the present step.
   std::deque<Part> unsent_;
   size_t in_flight_ = 0;
-  bool checks_ = false, was_halved_ = false;
+  bool checks_ = false, was_split_ = false;
   Step next_ = nullptr;
   std::optional<Reply> failure_;
 };

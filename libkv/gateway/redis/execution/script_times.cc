@@ -12,13 +12,16 @@ namespace {
 /// would stop their time.
 constexpr Duration kSetbackMax = 1s;
 constexpr Duration kLeadMin = 1ms, kLeadMax = 500ms;
+/// Each takes memory until it has come. They suffice for a loop that awaits the next millisecond.
+constexpr size_t kPlannedTimesMax = 10'000;
 
 }  // namespace
 
-WallTime ScriptClock::take() {
+WallTime ScriptClock::take(bool is_same_script) {
   const WallTime now = link_.wall();
   if (now == WallTime() || KV_PLANTED(redis_share_times)) return now;
-  latest_ = now + kSetbackMax < latest_ ? now : std::max(now, latest_ + 1us);
+  latest_ =
+      now + kSetbackMax < latest_ ? now : std::max(now, latest_ + (is_same_script ? 0us : 1us));
   while (!reserved_.empty() && *reserved_.begin() <= latest_)
     if (reserved_.extract(reserved_.begin()).value() == latest_) latest_ += 1us;
   return latest_;
@@ -37,9 +40,10 @@ void ScriptTimes::on_new_data() {
   lead_ = std::min(2 * lead_, kLeadMax);
 }
 
-WallTime ScriptTimes::next() {
+WallTime ScriptTimes::next(bool is_same_script) {
   if (asked_ < times_.size()) return times_[asked_++];
-  WallTime time = clock_->take();
+  if (is_same_script && lead_ > Duration() && asked_ >= kPlannedTimesMax) return times_.back();
+  WallTime time = clock_->take(is_same_script);
   if (time != WallTime() && lead_ > Duration()) {
     time += std::chrono::ceil<std::chrono::microseconds>(lead_);
     time = clock_->reserve(times_.empty() ? time : std::max(time, times_.back() + 1us));

@@ -24,7 +24,8 @@ class ScriptClock {
   explicit ScriptClock(ClusterLink& link) : link_(link) {}
 
   /// Returns the present, which is later than each earlier result unless the clock was set back.
-  WallTime take();
+  /// The script that got the latest result may get it again.
+  WallTime take(bool is_same_script = false);
   /// Returns a time from `earliest` on, which take() will skip. REQUIRES: it is after take().
   WallTime reserve(WallTime earliest);
 
@@ -34,7 +35,7 @@ class ScriptClock {
   std::set<WallTime> reserved_;
 };
 
-/// The times of the scripts of one operation or batch, in the order in which they ask.
+/// The times that the scripts of one operation or batch get, one for each call of TIME.
 class ScriptTimes {
  public:
   /// The clock must outlive it.
@@ -44,7 +45,7 @@ class ScriptTimes {
   void on_new_data();
   /// Makes next() repeat the valid times, for another run.
   void rewind() { asked_ = 0; }
-  WallTime next();
+  WallTime next(bool is_same_script);
   bool was_asked() const { return asked_ > 0; }
 
   /// From now on, the times lie this far ahead.

@@ -182,7 +182,8 @@ Result<std::string> Source::replication_id() {
   return fail(ErrorKind::unavailable,
               name_ +
                   " is a replica that is not in sync with its master, so keys may be missing or "
-                  "old: import from the master, or wait until INFO shows master_link_status:up");
+                  "old: import from the master, or wait until INFO shows master_link_status:up; "
+                  "if the master is lost for good, run REPLICAOF NO ONE there");
 }
 
 Result<bool> Source::has_field_expiry(const std::string& hash) {
@@ -196,7 +197,8 @@ Result<bool> Source::has_field_expiry(const std::string& hash) {
 
 std::vector<std::string> Source::warnings(uint64_t database) {
   std::vector<std::string> found;
-  if (!is_cluster_node().has_value())
+  // Without its password, Redis refuses every command, and the import ends with that error.
+  if (!is_cluster_node().has_value() && call({"SCAN", "0", "COUNT", "1"}))
     found.push_back(name_ +
                     " refuses HELLO and INFO, so it may be only one shard of a Redis Cluster, or a "
                     "replica that lacks its master's data");

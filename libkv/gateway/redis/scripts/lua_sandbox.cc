@@ -80,7 +80,7 @@ struct ScriptRun {
   Arguments arguments;  ///< Of the present redis.call().
   Reply called;         ///< Its reply.
   Reply refusal;        ///< The latest error that it got, and that Redis would not have returned.
-  std::optional<WallTime> time;  ///< The reply of TIME.
+  bool has_asked_time = false;
   bool catches_errors = false;
   std::string text;
   std::string failed_at;  ///< The chunk and the line that have raised an uncaught error.
@@ -199,8 +199,7 @@ Reply call_keyless_command(ScriptRun& run, const std::string& name) {
   if (name == "echo") return count == 2 ? Reply::bulk(run.arguments[1]) : wrong_count_error();
   if (name == "time") {
     if (count != 1) return wrong_count_error();
-    if (!run.time) run.time = run.keys->take_time();
-    return time_reply(*run.time);
+    return time_reply(run.keys->take_time(std::exchange(run.has_asked_time, true)));
   }
   // Redisson announces that it has released a lock. Nobody can subscribe, so nobody receives that.
   if (name == "publish" || name == "spublish") {

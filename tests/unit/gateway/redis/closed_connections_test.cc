@@ -94,6 +94,12 @@ TEST_F(ClosedConnectionsTest, SoDoThoseBeforeAQuitOrAProtocolError) {
   }
 }
 
+TEST_F(ClosedConnectionsTest, AGatewayThatStopsFinishesThem) {
+  abandon("set k v");
+  closed_[0]->stop();
+  EXPECT_EQ(run_later("get k"), "v");
+}
+
 TEST_F(ClosedConnectionsTest, ManyKeysTakeLittleMemory) {
   std::string writes;
   for (int i = 0; i < 3000; ++i) writes += std::format("del key{}\n", i);

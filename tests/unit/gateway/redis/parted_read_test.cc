@@ -48,6 +48,15 @@ TEST_F(PartedReadTest, SoAreLargeValues) {
   expect_equal_ends(read("mget", 6, [this] { set_both(); }));
 }
 
+TEST_F(PartedReadTest, BusyValuesMayFillTheWholeSnapshot) {
+  const auto write_eight = [this] {
+    cluster_.time += 10ms;
+    for (int i = 10; i < 18; ++i) cluster_.store(std::format("k{}", i), std::string(500'000, 'y'));
+  };
+  for (int i = 0; i < 20; ++i) cluster_.store(std::format("k{}", i), std::string(500'000, 'x'));
+  EXPECT_EQ(read("mget", 20, write_eight).substr(0, 4), "*22 ");
+}
+
 TEST_F(PartedReadTest, AKeyThatMovesIsCountedOnce) {
   const auto move = [this] {
     const bool goes_back = ++writes_ % 2 == 0;
