@@ -52,7 +52,18 @@ assert_calls() {
   add_member_2
   echo kv-scale.service >>running
   assert_exit 0 kv-rolling-restart
-  assert_calls list settled kv-gossip@2 settled kv-http@monitor.service kv-redis@shop.service kv-scale.service
+  assert_calls list settled kv-gossip@2 settled kv-http@monitor.service kv-redis@shop.service settled kv-scale.service
+}
+
+@test "kv-scale is not restarted until the cluster has settled, also on a host without members" {
+  echo kv-scale.service >running
+  assert_exit 0 kv-rolling-restart
+  assert_calls settled kv-scale.service
+  : >calls
+  mock kv-wait <<<'exit 1'
+  assert_exit 1 kv-rolling-restart --gateways
+  assert_message 'the cluster did not settle: kv-scale.service was not restarted'
+  assert_calls
 }
 
 @test "a host with only gateways restarts them without asking the cluster" {
