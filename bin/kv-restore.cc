@@ -43,15 +43,17 @@ int main(int argc, char** argv) {
                    {"kv-restore --from /var/backups/kv --as-of yesterday --keyspace shop --prefix "
                     "cart: --exact",
                     "put one prefix back to yesterday"},
-                   {"kv-restore <backup", "restore a dump over the current values"},
-                   {"kv-restore --keep-existing <backup", "only the keys that are missing"},
-                   {"zstd -dc users.zst | kv-restore --resume at",
+                   {"kv-restore --keyspace shop <shop.dump",
+                    "restore a dump over the current values"},
+                   {"kv-restore --keyspace shop --keep-existing <shop.dump",
+                    "only the keys that are missing"},
+                   {"zstd -dc users.zst | kv-restore --keyspace users --resume at",
                     "a restore that can be resumed"}},
       .notes =
-          "Exit: 0 restored, 1 the input is incomplete, 2 bad input, 3 unavailable, 4 "
-          "unknown,\n"
-          "6 damaged or truncated input, 7 denied or read-only, 8 a local failure.",
-      .stray_hint = "the dump comes from stdin: kv-restore <FILE; a backup needs --from",
+          "A dump needs --keyspace; KV_KEYSPACE and kv.toml do not choose its target.\n"
+          "Exit 1 means that the input was restored, but is incomplete.",
+      .stray_hint =
+          "the dump comes from stdin: kv-restore --keyspace NAME <FILE; a backup needs --from",
   };
   kv::add_client_options(program, flags);
   kv::add_trace_option(program, flags);

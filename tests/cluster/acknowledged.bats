@@ -54,7 +54,7 @@ saved_keys() {
   assert_exit 1 kv-dump --from backups
   mv out copy
   for dump in part copy; do
-    assert_exit 1 kv-restore --timeout 20s <"$dump"
+    assert_exit 1 kv-restore --keyspace default --timeout 20s <"$dump"
     grep 'the dump is incomplete' err
   done
 }
@@ -150,7 +150,7 @@ saved_keys() {
   kv-wait --settled --timeout 60s
   kv-dump >dump
   kv-put --w all cart mistake
-  kv-restore <dump
+  kv-restore --keyspace default <dump
   kv-dump | cmp - dump
   assert_equal "$(kv-get --siblings --jsonl cart | wc -l)" 110
   assert_exit 2 kv-put --sibling cart more

@@ -68,7 +68,7 @@ has_keys() {
   done
   kv-put added 1
   file=$path/$KV_KEYSPACE
-  assert_exit 2 kv-restore <"$file.2.delta"
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" <"$file.2.delta"
   local damage
   for damage in 'cp "$file".{2,1}.delta' 'truncate -s 40 "$file.1.delta"' 'rm "$file.1.delta"'; do
     eval "$damage"
@@ -151,13 +151,13 @@ has_keys() {
   load_keys 100
   kv-dump >dump
   kv-keyspace empty "$KV_KEYSPACE" --yes
-  assert_exit 3 kv-restore --resume at < <(
+  assert_exit 3 kv-restore --keyspace "$KV_KEYSPACE" --resume at < <(
     head -c -1 dump
     await 30 has_keys 100 >&2
     kv-keyspace empty "$KV_KEYSPACE" --yes >&2
     tail -c 1 dump
   )
-  kv-restore --resume at <dump
+  kv-restore --keyspace "$KV_KEYSPACE" --resume at <dump
   has_keys 100
 }
 

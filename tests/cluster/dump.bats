@@ -35,7 +35,7 @@ siblings_of() {
   kv-cluster down --purge
   start_cluster 3 --partitions 16
   assert_equal "$(kv-scan --keys | wc -l)" 0
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace default <before
   grep -qE '^kv-restore: read 1760, restored 1760 in [0-9.]+ s \([0-9]+/s\) into keyspace default$' err
   assert_equal "$(wc -c <out)" 0
   kv-dump 2>err | cmp - before
@@ -48,7 +48,7 @@ siblings_of() {
   fill
   kv-dump >before 2>err
   kv-get --r all --siblings cart:7 >dots
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   grep -q 'read 1759, restored 0, unchanged 1759 in' err
   # Not even the dots of siblings are new.
   kv-get --r all --siblings cart:7 | diff - dots
@@ -58,7 +58,7 @@ siblings_of() {
   kv-put --context context cart:7 resolved
   put_siblings many:3 another
   kv-put new value
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   grep -q 'read 1759, restored 4, unchanged 1755 in' err
   assert_equal "$(kv-get new)" value
   kv-del new
@@ -75,7 +75,7 @@ siblings_of() {
   kv-del two
   kv-get --siblings --context-to context cart >siblings
   kv-put --context context cart milk
-  assert_exit 0 kv-restore --keep-existing <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" --keep-existing <before
   grep -q 'read 3, restored 1, kept 2 in' err
   assert_equal "$(kv-get one)" changed
   assert_equal "$(kv-get two)" 2
@@ -89,12 +89,12 @@ siblings_of() {
   kv-cluster down --purge
   # One member with another number of partitions, and then five.
   start_cluster 1 --partitions 4
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace default <before
   kv-dump 2>err | cmp - before
   assert_equal "$(siblings_of cart:7)" 'bread eggs milk'
   kv-cluster down --purge
   start_cluster 5 --partitions 64
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace default <before
   kv-dump 2>err | cmp - before
 }
 
@@ -104,9 +104,9 @@ siblings_of() {
   kv-dump >before 2>err
   kv-keyspace create "$KV_KEYSPACE-brief" --ttl 500ms
   KV_KEYSPACE+=-brief
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   assert_equal "$(kv-get --meta forever | jq -r .expiry)" null
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   grep -q 'restored 0, unchanged 1' err
 }
 
@@ -147,12 +147,12 @@ PYTHON
   grep -q 'dumped 3 keys, 4 values' err
   backdate before
   kv-del long short both
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   grep -q 'read 3, restored 2, expired 1 in' err
   assert_exit 1 kv-get short
   assert_equal "$(kv-get both)" stays
   assert_equal "$(kv-get --meta long | jq -r .expiry)" "$expiry"
-  assert_exit 0 kv-restore <before
+  assert_exit 0 kv-restore --keyspace "$KV_KEYSPACE" <before
   grep -q 'restored 0, unchanged 2, expired 1 in' err
 }
 
@@ -172,6 +172,17 @@ PYTHON
   kv-put $'\xff\xff' last
   kv-dump --prefix $'\xff' 2>err >out
   grep -q 'dumped 1 keys' err
+}
+
+@test "a dump is restored only into the keyspace that the command line names" {
+  use_shared_cluster 3 --partitions 16
+  kv-put user:1 dumped
+  kv-dump >dump
+  kv-put user:1 present
+  assert_exit 2 kv-restore <dump
+  assert_message 'with --keyspace'
+  assert_exit 2 kv-restore --keyspace '' <dump
+  assert_equal "$(kv-get user:1)" present
 }
 
 @test "a damaged or cut dump: exit 6, the offset, and what was restored before it" {
@@ -203,9 +214,9 @@ PYTHON
     assert_exit 6 kv-restore --keyspace "$KV_KEYSPACE-b" <cut-dump
     grep -q "offset $part" err
   done
-  assert_exit 2 kv-restore <<<'{"key":"a","value":"b"}'
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" <<<'{"key":"a","value":"b"}'
   grep -q 'not a dump' err
-  assert_exit 2 kv-restore < <(gzip -c whole)
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" < <(gzip -c whole)
   grep -q 'gzip -dc' err
 }
 
@@ -219,8 +230,8 @@ PYTHON
   assert_exit 3 kv-dump --timeout 500ms
   assert_message unavailable
   mv out cut-dump
-  assert_exit 6 kv-restore --timeout 500ms <cut-dump
-  assert_exit 3 kv-restore --timeout 2s <dump
+  assert_exit 6 kv-restore --keyspace default --timeout 500ms <cut-dump
+  assert_exit 3 kv-restore --keyspace default --timeout 2s <dump
   assert_exit 0 kv-dump --sloppy --r 1
   grep -q 'warning: the dump is incomplete' err
   # Only the last block's body and checksum differ.
@@ -257,7 +268,7 @@ PYTHON
   assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-copy" --resume position <part
   grep -q 'give the same dump' err
   # A file that is left from another job must not make this one skip keys.
-  assert_exit 2 kv-restore --resume position <whole
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" --resume position <whole
   grep -q 'belongs to another keyspace' err
   kv-put '!first' value
   kv-dump >longer 2>err
@@ -269,16 +280,16 @@ PYTHON
   use_shared_cluster 3 --partitions 16
   printf 'a\t1\nb\t2\n' | kv-put --tsv
   kv-dump >whole 2>err
-  kv-restore --resume position --keep-position <whole
+  kv-restore --keyspace "$KV_KEYSPACE" --resume position --keep-position <whole
   kv-keyspace create "$KV_KEYSPACE-other" >/dev/null
   assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE-other" --resume position <whole
   assert_equal "$(<position)" 2
   kv-keyspace empty "$KV_KEYSPACE" --yes
-  assert_exit 2 kv-restore --resume position <whole
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" --resume position <whole
   grep -q 'emptied or dropped since' err
 
   echo 'not a position' >other
-  assert_exit 2 kv-restore --resume other <whole
+  assert_exit 2 kv-restore --keyspace "$KV_KEYSPACE" --resume other <whole
   assert_equal "$(<other)" 'not a position'
 }
 
@@ -288,13 +299,13 @@ PYTHON
   printf 'a\t1\nb\t2\n' >records
   kv-put --config loader.toml --tsv --resume loaded --keep-position <records
   kv-dump >whole 2>err
-  kv-restore --config loader.toml --resume restored --keep-position <whole
+  kv-restore --keyspace default --config loader.toml --resume restored --keep-position <whole
   kv-keyspace empty "${KV_KEYSPACE:-default}" --yes
   kv-put other value
   for _ in first again; do
     assert_exit 2 kv-put --config loader.toml --tsv --resume loaded <records
     grep -q 'emptied or dropped since' err
-    assert_exit 2 kv-restore --config loader.toml --resume restored <whole
+    assert_exit 2 kv-restore --keyspace default --config loader.toml --resume restored <whole
     grep -q 'emptied or dropped since' err
   done
   echo 1 >loaded

@@ -90,7 +90,7 @@ take_fence() {
   take_fence
   kv-dump >dump
   take_fence
-  kv-restore <dump
+  kv-restore --keyspace "$KV_KEYSPACE" <dump
   take_fence
   kv-keyspace empty "$KV_KEYSPACE" --yes
   take_fence

@@ -76,7 +76,7 @@ set_clock() {
   kv-put --ttl 1h key value
   kv-dump >dump
   kv-cluster stop 1
-  assert_exit 3 with_clock +2h kv-restore --timeout 200ms <dump
+  assert_exit 3 with_clock +2h kv-restore --keyspace default --timeout 200ms <dump
   grep 'stopped at the first key with an expiry' err
 }
 
@@ -131,7 +131,7 @@ set_clock() {
   await_reason 3 'time, which is disputed' kv-put --keyspace cp --timeout 1s --if-absent k001 other
   await_reason 3 'time, which is disputed' kv-put --timeout 1s --ttl 1h brief value
   await_reason 3 'time, which is disputed' kv-put --keyspace lww --timeout 1s key value
-  assert_exit 3 with_clock +2h kv-restore <dump
+  assert_exit 3 with_clock +2h kv-restore --keyspace default <dump
   grep 'time, which is disputed' err
 
   kv-cluster start 3

@@ -161,7 +161,7 @@ has_lines() {
     printf 'price\t%s\nno tab\n' "$night" | assert_exit 2 kv-put --tsv --rejects bad --resume position
     assert_equal "$(kv-get price)" "$night"
   done
-  kv-dump | kv-restore --resume position
+  kv-dump | kv-restore --keyspace "$KV_KEYSPACE" --resume position
   kv-scan --keys | kv-del - --resume position
   assert_equal "$(kv-scan --count) $(echo position*)" '0 position*'
 }

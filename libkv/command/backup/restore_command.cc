@@ -18,6 +18,10 @@ Status check_restore_options(const RestoreOptions& options, const ClientFlags& f
     return usage("--as-of, --key, --prefix and --exact need --from");
   if (!options.from && ::isatty(STDIN_FILENO) != 0)
     return usage("stdin is a terminal: give a dump with <FILE, or a backup with --from");
+  if (!options.from && flags.keyspace.value_or("").empty())
+    return usage(
+        "a dump does not record its keyspace: name the one to restore into with --keyspace, which "
+        "KV_KEYSPACE and kv.toml do not replace");
   if (options.keeps_position && !options.resume) return usage("--keep-position needs --resume");
   if (options.restores_settings && (!options.from || options.is_range()))
     return usage("--restore-settings needs --from, without --key, --prefix or --exact");
