@@ -297,6 +297,32 @@ leave_free() {
   kv-keyspace show logs --json | jq -e '.bytes_max == 1073741824'
 }
 
+@test "a repeated restore gives the keyspaces that it has begun their size limit and protection" {
+  start_cluster 1 --partitions 4
+  export KV_TIMEOUT=60s
+  local name
+  for name in default logs; do
+    [[ $name == default ]] || kv-keyspace create "$name"
+    kv-put --keyspace "$name" a small
+    head -c 2000 /dev/zero | kv-put --keyspace "$name" b
+    kv-keyspace alter "$name" --bytes-max 1GiB --protect
+  done
+  kv-backup backups
+  kv-cluster down --purge
+  # The first run stores only the small values.
+  start_cluster 1 --partitions 4 --set value_bytes_max=1000
+  assert_exit 2 kv-restore --from backups
+  kv-cluster stop 1
+  sed -i '/value_bytes_max/d' "$KV_CLUSTER_DIR"/member-1/kv.toml
+  kv-cluster start 1
+  kv-wait --ready
+  assert_exit 0 kv-restore --from backups --yes
+  for name in default logs; do
+    assert_equal "$(kv-scan --count --keyspace "$name")" 2
+    kv-keyspace show "$name" --json | jq -e '.bytes_max == 1073741824 and .protected'
+  done
+}
+
 @test "at a size limit, a delete makes room although a member is down, and so does that of a restore" {
   start_cluster 4 --partitions 4 --encrypted
   export KV_KEYSPACE=small KV_TIMEOUT=60s

@@ -18,6 +18,32 @@ namespace kv {
 
 namespace {
 
+/// A backup's keys may exceed its size limit, so a keyspace gets that limit after them. Until then
+/// it has this one, which refuses nothing. It tells a repeated restore that the keyspace is still
+/// to get its limit and its protection, although it has keys. In the map: never change.
+constexpr uint64_t kRestoringBytesMax = uint64_t{1} << 56;
+
+/// Plans the protection and the size limit. Neither is ever removed or lowered.
+void plan_guards(const Keyspace& saved, const Keyspace* there, bool gets_settings,
+                 KeyspaceStep* step) {
+  const bool is_unfinished = there != nullptr && there->bytes_max == kRestoringBytesMax;
+  const bool gets_guards = gets_settings || is_unfinished;
+  step->protects = saved.is_protected && gets_guards && (there == nullptr || !there->is_protected);
+  if (step->protects) step->text += "; it becomes protected";
+  const uint64_t present = there != nullptr && !is_unfinished ? there->bytes_max : 0;
+  const uint64_t limit = gets_guards ? std::max(present, saved.bytes_max) : present;
+  step->final_bytes_max = limit;
+  step->interim_bytes_max = present == 0 && limit != 0 ? kRestoringBytesMax : limit;
+  // Protection takes a second change of the map, and the restore may be interrupted before that.
+  step->wanted.bytes_max =
+      limit == 0 && step->protects ? kRestoringBytesMax : step->interim_bytes_max;
+  if (limit == 0 && saved.bytes_max != 0)
+    step->text += "; it does not get the backup's size limit of " + format_size(saved.bytes_max);
+  if (limit != present) step->text += "; its size limit becomes " + format_size(limit);
+  if (present != 0)
+    step->text += "; its size limit of " + format_size(limit) + " applies to the restore";
+}
+
 Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup& backup,
                                                  const ClusterMap& present,
                                                  const std::optional<std::string>& only,
@@ -36,8 +62,9 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     step.has_keys = !is_empty;
     const bool gets_settings = is_empty || options.restores_settings;
     const bool differs = step.action == KeyspaceStep::Action::alter ||
-                         (there != nullptr && ((keyspace.is_protected && !there->is_protected) ||
-                                               keyspace.bytes_max > there->bytes_max));
+                         (there != nullptr && there->bytes_max != kRestoringBytesMax &&
+                          ((keyspace.is_protected && !there->is_protected) ||
+                           keyspace.bytes_max > there->bytes_max));
     if (!gets_settings && differs) {
       step.action = KeyspaceStep::Action::keep;
       step.text = "keyspace " + keyspace.name + " has keys, and keeps its settings" +
@@ -45,18 +72,7 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     }
     if (!options.keep_existing && !is_empty && keyspace.kind == KeyspaceKind::cp)
       step.text += "; locks and counters in it go back to the backup's values";
-    step.protects =
-        keyspace.is_protected && gets_settings && (there == nullptr || !there->is_protected);
-    if (step.protects) step.text += "; it becomes protected";
-    const uint64_t present_limit = there != nullptr ? there->bytes_max : 0;
-    if (keyspace.bytes_max > present_limit && gets_settings) step.bytes_max = keyspace.bytes_max;
-    if (step.action == KeyspaceStep::Action::replace) step.wanted.bytes_max = present_limit;
-    if (step.bytes_max == 0 && keyspace.bytes_max != 0 && present_limit == 0)
-      step.text +=
-          "; it does not get the backup's size limit of " + format_size(keyspace.bytes_max);
-    if (present_limit != 0)
-      step.text += "; its size limit of " + format_size(present_limit) + " applies to the restore";
-    if (step.bytes_max != 0) step.text += "; its size limit becomes " + format_size(step.bytes_max);
+    plan_guards(keyspace, there, gets_settings, &step);
     steps.push_back(std::move(step));
   }
   return steps;
@@ -75,10 +91,17 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
                   "keyspace " + name + " has got keys meanwhile: run this again");
     KV_TRY(drop_keyspace(session, name, present.keyspace(name)->id, messages));
   }
-  if (step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create)
+  const bool creates =
+      step.action == KeyspaceStep::Action::replace || step.action == KeyspaceStep::Action::create;
+  if (creates)
     KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
                            session.settings().timeout, messages));
-  if (step.protects) KV_TRY(change_keyspace(session, name, {.is_protected = true}, messages));
+  KeyspaceChange guards;
+  if (step.protects) guards.is_protected = true;
+  if (step.interim_bytes_max !=
+      (creates ? step.wanted.bytes_max : present.keyspace(name)->bytes_max))
+    guards.bytes_max = step.interim_bytes_max;
+  if (!guards.is_empty()) KV_TRY(change_keyspace(session, name, guards, messages));
   return {};
 }
 
@@ -187,21 +210,19 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
       if (*is_empty) KV_TRY(ResumeFile::remove(*own.resume));
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
-    code = combine(code, restore_keys(session, *keys, own, messages));
-    if (step.bytes_max != 0 && code == ExitCode::done)
-      KV_TRY(change_keyspace(session, step.wanted.name, {.bytes_max = step.bytes_max}, messages));
+    const ExitCode restored = restore_keys(session, *keys, own, messages);
+    if (restored == ExitCode::done && step.final_bytes_max != step.interim_bytes_max)
+      KV_TRY(change_keyspace(session, name, {.bytes_max = step.final_bytes_max}, messages));
+    code = combine(code, restored);
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, backup.map, messages));
   if (code == ExitCode::done && options.resume && !options.keeps_position)
     for (const KeyspaceStep& step : steps)
       KV_TRY(ResumeFile::remove(*options.resume + "." + step.wanted.name + ".keys"));
-  if (code != ExitCode::done) {
-    const bool lacks_limit = std::ranges::any_of(steps, &KeyspaceStep::bytes_max);
+  if (code != ExitCode::done)
     messages.say(incomplete_restore_text(code) +
-                 std::string(only || options.keep_existing ? "" : ", with --yes") +
-                 (lacks_limit ? ", and with --restore-settings to get the size limits" : ""));
-  }
+                 std::string(only || options.keep_existing ? "" : ", with --yes"));
   return combine(code, report_gaps(backup, only, messages));
 }
 

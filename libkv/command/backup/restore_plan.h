@@ -21,8 +21,8 @@ struct KeyspaceStep {
   KeyspaceChange change;
   bool has_keys = false;
   bool protects = false;  ///< The keyspace gets the protection that it had.
-  /// The size limit that it gets after its keys, which may exceed it a little. 0: no change.
-  uint64_t bytes_max = 0;
+  /// Its size limit while the keys are restored, and afterwards. 0: none.
+  uint64_t interim_bytes_max = 0, final_bytes_max = 0;
   std::string text;  ///< What happens, and what will differ from the backup.
 };
 
