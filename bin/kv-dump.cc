@@ -29,8 +29,12 @@ int main(int argc, char** argv) {
                     "copy one prefix to another keyspace"},
                    {"kv-dump --from /var/backups/kv --as-of yesterday --prefix user:7 --jsonl",
                     "look into a backup"},
-                   {"kv-dump | KV_ENDPOINT=… kv-restore", "to another cluster"}},
-      .notes = "A dump is not a snapshot: it may or may not include writes that happen meanwhile.",
+                   {"kv-dump --keyspace shop | kv-restore --config other.toml --keyspace shop",
+                    "to another cluster"}},
+      .notes =
+          "A dump is not a snapshot, but it keeps each transaction atomic. For that, a cp "
+          "keyspace\n"
+          "is first copied to a temporary file in TMPDIR or /tmp.",
       .stray_hint = "the dump goes to stdout: kv-dump >FILE",
   };
   kv::add_client_options(program, flags);

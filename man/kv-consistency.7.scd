@@ -211,8 +211,8 @@ the same moment, as far as the members' clocks agree.
 The guarantee has these limits:
 
 - A transaction covers one keyspace, and must name all its keys. It cannot lock a range.
-- A scan or dump may show a part of a concurrent transaction, and a watch reports each key separately. *kv-backup*(1) keeps each
-  transaction atomic.
+- A scan may show a part of a concurrent transaction, and a watch reports each key separately. *kv-backup*(1) and *kv-dump*(1) keep
+  each transaction atomic.
 - A transaction exits 3 if the disks lack the space to finish or undo it (*FULL DISK* in *kv-node*(8)).
 - If the smallest key that a transaction writes loses its majority meanwhile, the other keys are unavailable too. If any other key
   loses its majority after the commit, the transaction cannot finish, and the smallest key accepts no further transaction until it does.
@@ -225,7 +225,7 @@ The guarantee has these limits:
 A scan reads R replicas of each key, and is as fresh as a get. It repairs nothing, and is not a snapshot: it may or may not show
 concurrent writes. A cp scan may show a change that is still being agreed on.
 
-Backups and dumps also read the hints, and do not depend on R (*kv-dump*(1)). *kv-watch*(1) states what a watch promises.
+Backups and dumps also read the hints, and do not depend on R (*kv-backup*(1)). *kv-watch*(1) states what a watch promises.
 
 # TIME
 

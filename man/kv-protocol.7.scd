@@ -432,7 +432,7 @@ lasts, set _refuses\_shortage_ and try other coordinators.
 
 ## Polls for intents
 
-*kv-backup*(1) uses these polls to copy whole transactions. With _intents_ 1, a watch's poll returns at once with the keys that
+*kv-backup*(1) and *kv-dump*(1) use these polls to copy whole transactions. With _intents_ 1, a watch's poll returns at once with the keys that
 have an intent, or whose intent was removed since the cursors. The client reads those keys again. A transaction
 with _is\_batch_ is neither reported nor paused, so a backup may contain only some of its changes. With 2, all coordinators also
 pause the keyspace's new transactions for up to 500 ms, and at most a tenth of the time. 3 ends the pause.

@@ -5,6 +5,7 @@ room_sources += files(
   'backup/dump_format.cc',
   'backup/live_keys.cc',
   'backup/restore_keys.cc',
+  'backup/save_files.cc',
   'backup/save_keyspace.cc',
   'bench/bench.cc',
   'bench/bench_figures.cc',

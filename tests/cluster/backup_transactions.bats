@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Backups beside running transactions, over TCP with keys, on more members than replicas.
+# Backups and dumps beside running transactions, over TCP with keys, on more members than replicas.
 
 load gateways
 load redis_gateway
@@ -37,12 +37,18 @@ lose_member() {
   start_transfers
 }
 
-# assert_restores_total: restores the accounts of the newest backup into a keyspace of their own.
-assert_restores_total() {
-  local copy=copy$((++copies))
+# assert_dump_has_total: restores the dump on stdin into a new keyspace, whose name is then in `copy`.
+assert_dump_has_total() {
+  copy=copy$((++copies))
   kv-keyspace create "$copy" >/dev/null
-  kv-dump --from backups --keyspace bank --prefix account: | kv-restore --keyspace "$copy"
-  assert_equal "$(kv-scan --keyspace "$copy" | awk '{ sum += $2 } END { print (NR > 100), sum }')" '1 0'
+  kv-restore --keyspace "$copy"
+  assert_equal "$(kv-scan --keyspace "$copy" --prefix account: | awk '{ sum += $2 } END { print (NR > 100), sum }')" '1 0'
+}
+
+# assert_restores_total: checks the accounts of the newest backup.
+assert_restores_total() {
+  kv-dump --from backups --keyspace bank --prefix account: >accounts
+  assert_dump_has_total <accounts
   kv-keyspace drop "$copy" --yes >/dev/null
 }
 
@@ -67,6 +73,20 @@ back_up_times() {
   kv-backup --verify --whole-transactions backups
 }
 
+@test "a reader's dumps beside transfers have the right total, and no key outside their prefix" {
+  start_bank 2000
+  kv-access add auditor --role read --keyspace-only bank >auditor.toml
+  chmod 600 auditor.toml
+  local prefix
+  for prefix in '' account: account: account:; do
+    kv-dump --config auditor.toml --keyspace bank --prefix "$prefix" >dump
+    assert_dump_has_total <dump
+  done
+  kv-dump --config auditor.toml --keyspace bank --prefix other: 2>err >dump
+  stop_transfers
+  kv-dump --keyspace bank --prefix other: | cmp - dump
+}
+
 # bats test_tags=faults,heavy
 @test "fifty backups beside twenty clients, ten of them with a member down" {
   start_bank 20000
@@ -76,30 +96,47 @@ back_up_times() {
   stop_transfers
 }
 
-# Stops a new kv-backup in its scan, and sets `backup` to its pid.
-stop_backup_in_scan() {
-  local dump=backups/.kv-backup-partial/bank.dump
-  kv-backup --whole-transactions --keyspace bank backups 3>&- &
-  backup=$!
-  started+=("$backup")
-  while [[ ! -s $dump ]] && kill -0 "$backup"; do :; done
-  kill -STOP "$backup" && [[ -s $dump ]] && ! grep -qsa other:9999 "$dump" && return
-  kill -CONT "$backup" || true
-  wait "$backup"
+# stop_in_scan FIND_FILE COMMAND…: stops a new COMMAND in its scan, and sets `reader` to its pid.
+# FIND_FILE prints the file into which the command scans.
+stop_in_scan() {
+  local file=
+  "${@:2}" >output 3>&- &
+  reader=$!
+  started+=("$reader")
+  while [[ ! -s $file ]] && kill -0 "$reader"; do file=$("$1") || true; done
+  kill -STOP "$reader" && [[ -s $file ]] && ! grep -qsa other:9999 "$file" && return
+  kill -CONT "$reader" || true
+  wait "$reader"
   return 1
 }
 
-@test "a backup reads the partitions again whose majority has restarted during its scan" {
-  start_bank 30000
-  await 120 stop_backup_in_scan
+file_of_backup() { echo backups/.kv-backup-partial/bank.dump; }
+file_of_dump() { find "/proc/$reader/fd" -lname '*/kv-dump.*' -print -quit; }
+
+restart_majority_and_finish() {
   local member
   for member in 3 4 5; do
     kv-cluster stop "$member" kv-node
     kv-cluster start "$member" kv-node
     kv-wait --ready
   done
-  kill -CONT "$backup"
-  wait "$backup"
+  kill -CONT "$reader"
+  wait "$reader"
+}
+
+@test "a dump reads the partitions again whose majority has restarted during its scan" {
+  start_bank 30000
+  await 120 stop_in_scan file_of_dump kv-dump --keyspace bank
+  restart_majority_and_finish
+  stop_transfers
+  assert_dump_has_total <output
+  assert_equal "$(kv-scan --keyspace "$copy" --prefix other: --count)" 30000
+}
+
+@test "a backup reads the partitions again whose majority has restarted during its scan" {
+  start_bank 30000
+  await 120 stop_in_scan file_of_backup kv-backup --whole-transactions --keyspace bank backups
+  restart_majority_and_finish
   assert_restores_total
   assert_equal "$(kv-dump --from backups --keyspace bank --prefix other: --jsonl | wc -l)" 30000
   assert_equal "$(find backups -name '.*')" ''

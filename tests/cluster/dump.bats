@@ -185,6 +185,47 @@ PYTHON
   assert_equal "$(kv-get user:1)" present
 }
 
+@test "a cp dump leaves no file behind when it is killed, and fails without space for its copy" {
+  use_shared_cluster 3 --partitions 16
+  export KV_KEYSPACE=$KV_KEYSPACE-cp TMPDIR=$PWD/scratch
+  kv-keyspace create "$KV_KEYSPACE" --kind cp
+  seq -f "%g"$'\t'"$(printf %010000d 0)" 100 | kv-put --tsv
+  assert_exit 8 kv-dump
+  assert_message 'set TMPDIR'
+  mkdir scratch
+  # The limit on the size of files stands in for a full disk.
+  assert_exit 8 bash -c "trap '' XFSZ && ulimit -f 100 && exec kv-dump"
+  assert_message 'set TMPDIR'
+  assert_file_empty out
+
+  # The dump is larger than the pipe, so kv-dump still has its copy after the first byte.
+  mkfifo pipe
+  kv-dump >pipe 3>&- &
+  local dump=$!
+  {
+    head -c 1 >/dev/null
+    assert_equal "$(find "/proc/$dump/fd" -lname "$TMPDIR/*" -exec stat -L -c %a {} +)" 600
+    kill -KILL "$dump"
+  } <pipe
+  wait "$dump" || true
+  assert_equal "$(ls -A scratch)" ''
+}
+
+@test "a cp dump without a majority writes nothing, unless --r accepts an incomplete one" {
+  start_cluster 3 --partitions 4
+  export KV_KEYSPACE=bank
+  kv-keyspace create bank --kind cp
+  kv-put a 1
+  kv-wait --settled
+  kv-cluster kill 2
+  kv-cluster kill 3
+  assert_exit 3 kv-dump --timeout 500ms
+  assert_file_empty out
+  await 60 assert_exit 0 kv-dump --r 1 --timeout 2s
+  grep -q 'warning: the dump is incomplete: .*transactions cannot be kept atomic' err
+  grep -q 'dumped 1 keys' err
+}
+
 @test "a damaged or cut dump: exit 6, the offset, and what was restored before it" {
   use_shared_cluster 3 --partitions 16
   # Several blocks.

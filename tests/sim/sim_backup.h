@@ -1,6 +1,6 @@
-// A simulated kv-backup of the keyspace `cp`. It makes one backup after the other, and audits each
-// that is said to be whole (sim_bank.h). It scans slowly, and now and then its process pauses, so
-// that the members' small rings of changes overflow.
+// A simulated kv-backup or kv-dump of the keyspace `cp`. It makes one backup after the other, and
+// audits each that is said to be whole (sim_bank.h). It scans slowly, and now and then its process
+// pauses, so that the members' small rings of changes overflow.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,6 @@
-// A simulated kv-dump. It reads one keyspace after the other, as one stream or by partition, and
-// reports each dump whose pages were all said to be complete.
+// The scan of a simulated kv-dump. It reads one keyspace after the other, as one stream or by
+// partition, and reports each dump whose pages were all said to be complete. sim_backup.h checks
+// how a dump keeps transactions atomic.
 #pragma once
 
 #include <functional>

@@ -22,15 +22,16 @@
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
 #include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/save_files.h"
 
 namespace kv {
 
-class BackupStore {
+class BackupStore final : public SaveFiles {
  public:
   /// Creates the directory if necessary, and locks it. More errors: locked, invalid.
   static Result<std::unique_ptr<BackupStore>> open(const std::string& directory);
   /// Removes a backup that was not committed.
-  ~BackupStore();
+  ~BackupStore() override;
   BackupStore(const BackupStore&) = delete;
   BackupStore& operator=(const BackupStore&) = delete;
 
@@ -38,14 +39,16 @@ class BackupStore {
   Result<Backup> begin(ClusterMap map, WallTime now, const std::vector<ListedBackup>& others);
   /// Fails if the file system ignores case, and `backup` has saved a keyspace of a similar name.
   Status check_name(const std::string& keyspace, const Backup& backup) const;
-  /// Returns an unused path in the new backup. The caller must remove that file.
-  std::string temporary_path() {
+  /// Returns an unused path in the new backup.
+  Result<std::string> temporary_path() override {
     return partial() + "/.temporary-" + std::to_string(++temporaries_);
   }
+  void remove_temporary(const std::string& path) override { ::unlink(path.c_str()); }
   Status rename(const std::string& from, const std::string& to);
   static Status link(const std::string& from, const std::string& to);
   /// Creates and syncs a file of the new backup.
-  Status write_file(const std::string& path, const std::function<Status(ByteSink&)>& write) const;
+  Status write_file(const std::string& path,
+                    const std::function<Status(ByteSink&)>& write) const override;
   /// Writes the MANIFEST, and gives the backup its final path.
   Status commit(Backup* backup);
 

@@ -1,36 +1,96 @@
 #include "libkv/command/backup/dump_command.h"
 
+#include <bit>
+
 #include <unistd.h>
 
+#include "libkv/command/admin/keyspaces.h"
+#include "libkv/command/ask_coordinators.h"
 #include "libkv/command/backup/backup_chain.h"
 #include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/save_keyspace.h"
 #include "libkv/command/file_mode.h"
 #include "libkv/command/keys/scan_command.h"
 #include "libkv/command/outcome.h"
+#include "libkv/command/report_path.h"
+#include "libkv/frontend/missing_keyspace.h"
 
 namespace kv {
 
 namespace {
 
+/// Returns the fields that a dump needs. It does not read the map, which only an admin may do.
+Result<Keyspace> keyspace_to_dump(Session& session) {
+  const ClientSettings& settings = session.settings();
+  KV_ASSIGN(const Report all, list_keyspaces(session.client(), session.clock(), settings.timeout));
+  const Result<Report> found = keyspace_of(all, settings.keyspace);
+  if (!found) return fail(missing_keyspace(settings.keyspace));
+  return Keyspace{
+      .id = static_cast<KeyspaceId>(number_at(*found, {"id"})),
+      .name = settings.keyspace,
+      .kind = text_at(*found, {"kind"}) == "cp" ? KeyspaceKind::cp : KeyspaceKind::ap,
+      .groups = {text_at(*found, {"group_by"}), number_at(*found, {"group_fields"}, 1)}};
+}
+
+Result<SavedFile> stream_keys(Session& session, const LiveScanOptions& scan, DumpWriter& writer,
+                              const Messages& messages) {
+  LiveKeys keys(session, scan);
+  KV_TRY(writer.write_keys(keys));
+  keys.scan().warn_if_doubtful(messages);
+  return SavedFile{.summary = keys.summary(),
+                   .why_torn = {},
+                   .gap = keys.scan().gap(),
+                   .is_unchecked = keys.scan().is_unchecked()};
+}
+
+/// A key may have to be read again until the end, so nothing is written before all are read.
+Result<SavedFile> write_atomic_keys(Session& session, const Keyspace& keyspace,
+                                    const LiveScanOptions& scan, DumpWriter& writer) {
+  KV_ASSIGN(const Informed cluster, ask_first(session.client(), session.clock(), "cluster",
+                                              Report(), session.settings().timeout));
+  const auto bits =
+      static_cast<unsigned>(std::countr_zero(number_at(cluster.report, {"partitions"})));
+  UnnamedFiles files;
+  Result<ReadKeyspace> read = read_keyspace(session, files, keyspace, bits, scan);
+  if (!read && exit_code_of(read.error().kind) == ExitCode::local)
+    read.error().what +=
+        "; the dump of a cp keyspace needs a temporary copy: set TMPDIR to a writable directory "
+        "with enough space";
+  if (!read) return fail(read.error());
+  KV_ASSIGN(const Keyspace present, keyspace_to_dump(session));
+  if (present.id != keyspace.id)
+    return fail(ErrorKind::unavailable,
+                "keyspace " + keyspace.name + " was emptied or recreated meanwhile");
+  SavedFile& saved = read->saved;
+  if (!saved.why_torn.empty()) {
+    saved.gap += std::string(saved.gap.empty() ? "" : "; ") +
+                 "transactions cannot be kept atomic, because " + saved.why_torn;
+    if (!scan.accepts_gaps()) return fail(ErrorKind::unavailable, saved.gap);
+  }
+  KV_TRY(writer.write_keys(*read->keys));
+  return saved;
+}
+
 Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& flags,
                               const Messages& messages) {
   KV_ASSIGN(Session session, Session::open(flags));
-  LiveKeys keys(session, options.scan);
+  KV_ASSIGN(const Keyspace keyspace, keyspace_to_dump(session));
   Output output;
   DumpWriter writer(output);
-  if (Status written = writer.write_keys(keys); !written) {
-    if (written.error().kind == ErrorKind::unavailable && !options.scan.accepts_gaps())
-      written.error().what +=
+  Result<SavedFile> dumped = keyspace.kind == KeyspaceKind::cp
+                                 ? write_atomic_keys(session, keyspace, options.scan, writer)
+                                 : stream_keys(session, options.scan, writer, messages);
+  if (!dumped) {
+    if (dumped.error().kind == ErrorKind::unavailable && !options.scan.accepts_gaps())
+      dumped.error().what +=
           "; kv-status names the cure, and --sloppy --r 1 dumps what can be read";
-    return fail(written.error());
+    return fail(dumped.error());
   }
-  const std::string& gap = keys.scan().gap();
-  KV_TRY(writer.finish(!gap.empty()));
-  keys.scan().warn_if_doubtful(messages);
-  if (!gap.empty()) messages.say("warning: the dump is incomplete: " + gap);
-  if (keys.scan().is_unchecked()) warn_of_unchecked_scan(session.settings().keyspace, messages);
+  KV_TRY(writer.finish(!dumped->gap.empty()));
+  if (!dumped->gap.empty()) messages.say("warning: the dump is incomplete: " + dumped->gap);
+  if (dumped->is_unchecked) warn_of_unchecked_scan(keyspace.name, messages);
   KV_TRY(output.finish());
-  messages.say(keys.summary());
+  messages.say(dumped->summary);
   return ExitCode::done;
 }
 

@@ -188,6 +188,7 @@ class BackupRun {
     session_.use_keyspace(name);
     LiveScanOptions scan = options_.scan;
     scan.shows_progress = !options_.quiet;
+    scan.reads_what_is_left = true;
     KV_ASSIGN(const SavedFile file,
               save_keyspace(session_, store_,
                             {keyspace, backup_.map.partition_bits, earlier, path, scan}));

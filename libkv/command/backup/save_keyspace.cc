@@ -4,8 +4,6 @@
 #include <map>
 #include <utility>
 
-#include <unistd.h>
-
 #include "libkv/cli/units.h"
 #include "libkv/client/transaction_chase.h"
 #include "libkv/command/backup/backup_chain.h"
@@ -47,22 +45,37 @@ Status write_differences(KeySource& earlier, KeySource& later, DumpWriter& write
 
 class KeyspaceSave {
  public:
-  KeyspaceSave(Session& session, BackupStore& store, const SaveRequest& request)
-      : session_(session), store_(store), request_(request) {
+  KeyspaceSave(Session& session, SaveFiles& files, const SaveRequest& request)
+      : session_(session), files_(files), request_(request) {
     if (request.keyspace.kind == KeyspaceKind::cp)
       chase_.emplace(ChaseSettings{request.keyspace.name, session.settings().timeout},
                      system_entropy() | 1);
   }
   ~KeyspaceSave() {
-    for (const std::string& path : temporary_) ::unlink(path.c_str());
+    for (const std::string& path : temporary_) files_.remove_temporary(path);
   }
   KeyspaceSave(const KeyspaceSave&) = delete;
   KeyspaceSave& operator=(const KeyspaceSave&) = delete;
 
-  Result<SavedFile> run() {
+  Result<SavedFile> save(BackupStore& store) {
+    KV_TRY(read_all());
+    if (!later_files_.empty()) KV_TRY(merge_files(store));
+    return result();
+  }
+
+  Result<ReadKeyspace> read() {
+    KV_TRY(read_all());
+    KV_ASSIGN(auto keys, open_all_files(request_.path));
+    return ReadKeyspace{result(), std::move(keys)};
+  }
+
+ private:
+  using WriteKeys = std::function<Status(DumpWriter&)>;
+
+  Status read_all() {
     KV_TRY(chase_until_scan());
     KV_TRY(scan_all());
-    const Instant scanned_at = now();
+    scanned_at_ = now();
     for (;;) {
       // The chase needs a majority, too, and would wait for it for a minute.
       if (chase_ && !saved_.gap.empty()) {
@@ -74,26 +87,29 @@ class KeyspaceSave {
       KV_TRY(write_corrections());
       later_files_.insert(later_files_.end(), correction_files_.begin(), correction_files_.end());
       correction_files_.clear();
-      if (!chase_) break;
+      if (!chase_) return {};
       KV_TRY(scan_again());
     }
-    if (!later_files_.empty()) KV_TRY(merge_files());
+  }
+
+  SavedFile result() {
     if (is_delta()) saved_.summary += "; " + std::to_string(written_keys_) + " changed";
     if (corrected_keys_ > 0)
       saved_.summary += "; " + std::to_string(corrected_keys_) +
-                        " read again for transactions in " + took_text(now() - scanned_at);
+                        " read again for transactions in " + took_text(now() - scanned_at_);
     return saved_;
   }
 
- private:
-  using WriteKeys = std::function<Status(DumpWriter&)>;
-
   Instant now() { return session_.clock().now(); }
   bool is_delta() const { return !request_.earlier_files.empty(); }
-  std::string new_temporary() { return temporary_.emplace_back(store_.temporary_path()); }
+
+  Result<std::string> new_temporary() {
+    KV_ASSIGN(std::string path, files_.temporary_path());
+    return temporary_.emplace_back(std::move(path));
+  }
 
   Status write_result(const WriteKeys& write) {
-    return store_.write_file(request_.path, [&](ByteSink& sink) -> Status {
+    return files_.write_file(request_.path, [&](ByteSink& sink) -> Status {
       DumpWriter writer(sink, is_delta() ? DumpKind::delta : DumpKind::full);
       KV_TRY(write(writer));
       saved_.checksum = writer.checksum();
@@ -103,8 +119,8 @@ class KeyspaceSave {
   }
 
   Result<std::string> write_temporary(const WriteKeys& write) {
-    std::string path = new_temporary();
-    KV_TRY(store_.write_file(path, [&](ByteSink& sink) {
+    KV_ASSIGN(std::string path, new_temporary());
+    KV_TRY(files_.write_file(path, [&](ByteSink& sink) {
       DumpWriter writer(sink, DumpKind::delta);
       return write(writer);
     }));
@@ -125,7 +141,6 @@ class KeyspaceSave {
     LiveScanOptions options = request_.scan;
     options.partitions = std::move(partitions);
     options.meanwhile = [this] { return advance_chase(); };
-    options.reads_what_is_left = true;
     return options;
   }
 
@@ -166,9 +181,9 @@ class KeyspaceSave {
     return compact(&later_files_);
   }
 
-  Status merge_files() {
-    const std::string first = new_temporary();
-    KV_TRY(store_.rename(request_.path, first));
+  Status merge_files(BackupStore& store) {
+    KV_ASSIGN(const std::string first, new_temporary());
+    KV_TRY(store.rename(request_.path, first));
     KV_ASSIGN(const auto all, open_all_files(first));
     CountedKeys counted(*all);
     KV_ASSIGN(const auto earlier, open_chain(request_.earlier_files, DumpKind::full));
@@ -191,6 +206,8 @@ class KeyspaceSave {
                                 replies->emplace_back(id, std::move(got));
                               });
     for (const msg::KeyRecord& found : actions.records) {
+      // The chase follows the transactions of the whole keyspace.
+      if (request_.scan.prefix && !found.key.view().starts_with(*request_.scan.prefix)) continue;
       DumpedKey& key = corrections_[std::string(found.key.view())];
       corrected_keys_ += key.key.empty() ? 1 : 0;
       correction_bytes_ -= key.key.empty() ? 0 : kCorrectionOverheadBytes + key.bytes();
@@ -243,15 +260,16 @@ class KeyspaceSave {
                 return writer.write_all(*keys);
               }));
     for (const std::string& path : std::exchange(*deltas, {std::move(merged)}))
-      ::unlink(path.c_str());
+      files_.remove_temporary(path);
     return {};
   }
 
   Session& session_;
-  BackupStore& store_;
+  SaveFiles& files_;
   const SaveRequest& request_;
   SavedFile saved_;
   uint64_t written_keys_ = 0, corrected_keys_ = 0;
+  Instant scanned_at_{};
   std::vector<std::string> temporary_;
 
   std::optional<TransactionChase> chase_;  // Empty once it has ended.
@@ -269,7 +287,16 @@ class KeyspaceSave {
 }  // namespace
 
 Result<SavedFile> save_keyspace(Session& session, BackupStore& store, const SaveRequest& request) {
-  return KeyspaceSave(session, store, request).run();
+  return KeyspaceSave(session, store, request).save(store);
+}
+
+Result<ReadKeyspace> read_keyspace(Session& session, SaveFiles& files, const Keyspace& keyspace,
+                                   unsigned partition_bits, const LiveScanOptions& scan) {
+  KV_ASSIGN(const std::string path, files.temporary_path());
+  const SaveRequest request{keyspace, partition_bits, {}, path, scan};
+  Result<ReadKeyspace> read = KeyspaceSave(session, files, request).read();
+  files.remove_temporary(path);
+  return read;
 }
 
 }  // namespace kv
