@@ -12,7 +12,7 @@ int main(int argc, char** argv) {
       .options =
           {{"--incremental", "", "write only the changes since the last backup, and link the rest",
             &options.incremental},
-           {"--keep", "N", "then remove all but the newest N whole backups of this cluster",
+           {"--keep", "N", "then remove all but the newest N complete backups of this cluster",
             &options.keep},
            {"--keyspace", "NAME", "save only this keyspace; may be repeated", &options.keyspaces},
            {"--exclude", "NAME", "leave this keyspace out; may be repeated", &options.excluded},
@@ -29,12 +29,12 @@ int main(int argc, char** argv) {
             &options.verify},
            {"--json", "", "print JSON in place of the backup's path or the list", &options.json}},
       .examples = {{"kv-backup --incremental --keep 30 /var/backups/kv", "every night"},
-                   {"kv-backup --verify /var/backups/kv", "is the newest one whole?"},
+                   {"kv-backup --verify /var/backups/kv",
+                    "check that the newest one is intact and complete"},
                    {"kv-restore --from /var/backups/kv", "onto a new cluster"}},
       .notes =
-          "Exit: 0 done, 2 usage, 3 unavailable, 6 the backup is damaged, 7 no admin, 8 a "
-          "local\nfailure. If acknowledged writes may be missing, the rest is saved and marked "
-          "as incomplete,\nand the exit code is 3.",
+          "If acknowledged writes may be missing, the rest is saved and marked as incomplete,\n"
+          "and the exit code is 3.",
   };
   kv::add_client_options(program, flags, false);
   if (const auto code = kv::parse_command_line(program, argc, argv)) return kv::to_int(*code);

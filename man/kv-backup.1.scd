@@ -18,25 +18,31 @@ A backup holds the keyspaces with their settings, and the clients' public keys a
 cluster's key and the members' settings. The files (*kv-format*(5)) are unencrypted, and readable only by their owner. If root
 writes into another user's directory, that user owns them.
 
-A complete backup has every write that was acknowledged with the keyspace's W before it began. With the default quorums, any one
-member may be down (*kv-dump*(1)). For an exact snapshot, make the keyspace read-only first (*kv-keyspace*(1)).
-
 A backup gets its name once all of it is on disk. A failed run leaves earlier backups intact, and the next run cleans up.
-For network file systems, see _/usr/share/doc/kv/backups.md_.
+_/usr/share/doc/kv/backups.md_ explains nightly backups with _kv-backup.timer_, and network file systems.
 
 *kv-backup* needs the role _admin_ or the cluster's key. It connects to all coordinators, unless _client.routing_ is false. It
 uses up to about 250 MiB of memory, or more for values of many MiB.
 
-## Transactions
+## Complete backups and dumps
 
-A backup contains each transaction wholly or not at all, even if a minority of replicas is down or restarts. That needs disk
-space for a second copy of the keyspace's file. Single-key commands in a Redis pipeline count as separate writes.
+A backup or a dump (*kv-dump*(1)) is *complete* if it has every write that was acknowledged with the keyspace's W before it began,
+and each transaction entirely or not at all. It may or may not have other concurrent writes, and single-key commands in a Redis
+pipeline count as separate writes. For an exact snapshot, make the keyspace read-only first (*kv-keyspace*(1)).
 
-New transactions are delayed, usually for tens of milliseconds, but none fails. A pause lasts at most 500 ms, even if *kv-backup*
-is killed, and at most a third of a transaction's timeout. Pauses take at most a tenth of the time.
+A copy is incomplete if the members that could not be read could have acknowledged a write on their own. In a sloppy keyspace,
+those include fallbacks and leaving members. A refilling or unconfirmed replica counts as unread. With the default quorums, any
+one member may therefore be down. With W = 1, no member may be down that can take the keyspace's writes. With _local-quorum_, none
+may be down in a data centre that has only one or two replicas. No copy is complete while the keyspace has a known loss
+(*kv-consistency*(7)).
 
-If *kv-backup* has not caught up with the transactions after a minute plus three times its scan's duration, the keyspace is
-incomplete.
+To keep transactions atomic, the commands read keys again that transactions have changed. New transactions are delayed meanwhile,
+usually for tens of milliseconds, but none fails. A pause lasts at most 500 ms, even if the command is killed, and at most a third
+of a transaction's timeout. Pauses take at most a tenth of the time. The copy is incomplete if the command has not caught up after
+a minute plus three times the duration of its scan. *kv-backup* needs disk space for a second copy of the keyspace's file.
+
+During an upgrade, the commands may be unable to check completeness. They then warn and exit 0, and *kv-backup* marks ap keyspaces
+as _unchecked_.
 
 ## Incremental backups
 
@@ -50,13 +56,11 @@ An incremental backup has no _NAME.dump_ files; use *kv-dump --from*.
 
 ## Incomplete and missing keyspaces
 
-If too many members are down or refilling, or the keyspace has a known loss (*kv-consistency*(7)), *kv-backup* saves what it can read, marks the keyspace as *incomplete*, and exits 3.
-Commands that read such a backup warn, as they do if it is too old to record whether its transactions are whole.
+If a keyspace cannot be complete, *kv-backup* saves what it can read, marks the keyspace as *incomplete*, and exits 3. Commands that
+read such a backup warn. They also warn if a backup is too old to record whether its transactions are atomic.
 
 If a partition has no readable replica, or the keyspace is emptied or recreated meanwhile, *kv-backup* saves only the other
-keyspaces, if any, and fails. The backup records what it lacks. Dropped and excluded keyspaces are recorded too, but are not failures.
-
-During an upgrade, *kv-backup* may be unable to check completeness. It then warns, exits 0, and marks ap keyspaces as _unchecked_.
+keyspaces, and fails. The backup records what it lacks. Dropped and excluded keyspaces are recorded too, but are not failures.
 
 # CHOOSING A BACKUP
 
@@ -73,18 +77,6 @@ The commands exit 2, and you must name one backup, in these cases:
 - The newest backup lacks the requested keyspace, which was unreadable or dropped.
 - All keyspaces are to be restored, but the newest backup was made with *--keyspace*, and an earlier one has others.
 
-# NIGHTLY BACKUPS
-
-Run *systemctl enable --now kv-backup.timer* on one member's host. It fires between 02:00 and 02:30, and makes up for a missed
-run. Its service waits up to ten minutes for all members, and runs *kv-backup --keep 7 /var/lib/kv-backup* as the user _kv_.
-*systemctl edit kv-backup* changes that; the directory must belong to _kv_:
-
-```
-[Service]
-Environment="KV_BACKUP=--incremental --keep 30 /srv/backups/kv"
-ReadWritePaths=/srv/backups/kv
-```
-
 # OPTIONS
 
 *--incremental*
@@ -93,13 +85,13 @@ ReadWritePaths=/srv/backups/kv
 *--keep* _N_
 	Afterwards, remove old backups; by default none is removed. _N_ is at least 1. These stay:
 
-	- The newest _N_ whole backups that pass verification. A damaged one causes a warning.
+	- The newest _N_ complete backups that pass verification. A damaged one causes a warning.
 	- The newest _N_ backups of each keyspace. An excluded keyspace keeps its last one, and a dropped one has none after _N_ more
 	  runs. An incomplete or unchecked copy never displaces a complete one.
 	- Backups that are being read, belong to other clusters, or have an unreadable _MANIFEST_ or _cluster.map_.
 
 	If the disk is full and the new backup can be complete, *kv-backup* removes those that it would replace, warns, and retries
-	once. It spares the last whole backup, and any that newer ones link to. Incremental backups need space for two full ones and
+	once. It spares the last complete backup, and any that newer ones link to. Incremental backups need space for two full ones and
 	their changes, or three if transactions run.
 
 *--keyspace* _NAME_
@@ -109,8 +101,8 @@ ReadWritePaths=/srv/backups/kv
 	Leave this keyspace out; may be repeated.
 
 *--whole-transactions*
-	Do not save a keyspace whose transactions cannot be kept whole (exit 3). With *--verify*, exit 1 if the backup has
-	transactions that are not recorded as whole.
+	Do not save a keyspace whose transactions cannot be kept atomic (exit 3). With *--verify*, exit 1 if the backup has
+	transactions that are not recorded as atomic.
 
 ; include r
 	It never reads fewer.
@@ -146,31 +138,19 @@ ReadWritePaths=/srv/backups/kv
 
 # EXIT STATUS
 
+The codes are those of *kv*(7), with these additions:
+
 *0*
 	The backup is complete, or *--r* or *--sloppy* has accepted an incomplete one, with a warning and a mark.
 
 *1*
-	With *--verify*: the files are sound, but a keyspace is incomplete, could not be saved, or fails *--whole-transactions*.
+	With *--verify*: the files are intact, but a keyspace is incomplete, could not be saved, or fails *--whole-transactions*.
 
 *2*
-	The usage or a setting is wrong, a named keyspace does not exist, _DIR_ is itself a backup, or another *kv-backup* is writing
-	there. With *--verify*: no backup can be chosen, or its format is newer.
+	A named keyspace does not exist, _DIR_ is itself a backup, or another *kv-backup* is writing there.
 
 *3*
-	A keyspace is incomplete or missing.
-
-*6*
-	Too many replicas are corrupt. With *--verify* or *--list*: a file is damaged or missing.
-
-; include exit-denied
-
-*8*
-	A file operation failed, or the disk is full.
-
-# ENVIRONMENT
-
-*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_CONFIG*
-	See *OPTIONS*.
+	A keyspace is incomplete or missing. The others were saved.
 
 # EXAMPLES
 

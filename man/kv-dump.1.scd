@@ -22,21 +22,13 @@ A dump holds only the keys, in byte order, with their siblings and expiry times,
 *kv-backup*(1) also saves settings. The format is binary and checksummed (*kv-format*(5)), and is never written to a terminal.
 An empty output file, as after *>*, is made private to its owner.
 
-A dump may include only some concurrent writes, or part of a transaction. A key that exists throughout is included exactly once.
-*kv-dump* needs about 100 MiB of memory.
+*kv-dump* exits 3 if the dump cannot be complete, as *kv-backup*(1) defines it. A complete dump keeps each transaction atomic, also
+with *--prefix*. With *--r* or *--sloppy*, an incomplete dump is marked, and exits 0 with a warning. Do not replace a good dump
+with it. A key that exists throughout is included exactly once.
 
-## Complete and incomplete dumps
-
-A dump is *complete* if it has every write that was acknowledged with the keyspace's W before it began. *kv-dump* reads all hints
-and replicas, and exits 3 if the unread members alone could have acknowledged a write. In a sloppy keyspace, those include
-fallbacks and leaving members; with _local-quorum_, half of one data centre's replicas suffice. A refilling or unconfirmed replica counts
-as unread. A dump is never complete while the keyspace has a known loss (*kv-consistency*(7), *Known losses*).
-
-With the default quorums, any one member may therefore be down. With W = 1, none may be down that can take the keyspace's writes.
-With _local-quorum_, none may be down in a data centre that has only one or two replicas.
-
-With *--r* or *--sloppy*, an incomplete dump is marked, and exits 0 with a warning. Do not replace a good dump with it. During an
-upgrade, *kv-dump* warns if it cannot check completeness.
+*kv-dump* needs the role _read_, and about 100 MiB of memory. It first copies a cp keyspace into *TMPDIR*, or _/tmp_, and writes
+nothing until it has read all keys. That takes as much space as the dump, plus the keys that transactions change meanwhile. The
+temporary files are private, and disappear even if the command is killed.
 
 # OPTIONS
 
@@ -75,39 +67,23 @@ upgrade, *kv-dump* warns if it cannot check completeness.
 
 # EXIT STATUS
 
-*0*
-	The dump is complete, unless there was a warning.
+The codes are those of *kv*(7), with these additions:
 
 *1*
 	With *--from*: the backup is marked as incomplete. All that it has was written.
 
-*2*
-	The usage or a setting is invalid, the keyspace is missing, R exceeds N, or no backup can be chosen.
-
 *3*
-	Too few members could be read, or the keyspace was emptied or recreated meanwhile.
+	The dump cannot be complete, or the keyspace was emptied or recreated meanwhile.
 
 *5*
 	With *--jsonl*: a key has siblings.
-
-; include exit-corrupt
-	With *--from*: the backup is damaged.
-
-; include exit-denied
-
-*8*
-	Writing stdout or reading the backup failed.
-
-# ENVIRONMENT
-
-; include client-environment
 
 # EXAMPLES
 
 Copy a keyspace to another cluster:
 
 ```
-$ kv-dump | kv-restore --config other.toml
+$ kv-dump --keyspace shop | kv-restore --config other.toml --keyspace shop
 ```
 
 Check whether a keyspace has changed:

@@ -96,6 +96,7 @@ If the import ends early, the last line begins with "the import is incomplete". 
 ; include endpoint
 
 ; include timeout
+	The limit applies to Redis, too.
 
 ; include config
 
@@ -103,34 +104,21 @@ If the import ends early, the last line begins with "the import is incomplete". 
 
 # EXIT STATUS
 
-*0*
-	Nothing was left behind.
+The codes are those of *kv*(7), with these additions:
 
 *1*
 	The copy is finished, but some keys were left behind; see *OUTPUT*.
 
 *2*
-	The usage or a setting is wrong, the password's file or the CA file cannot be read, the keyspace is missing or unsuitable,
-	Redis's certificate is not trusted, or Redis refused a command.
+	The password's file or the CA file cannot be read, the keyspace is missing or unsuitable, Redis's certificate is not trusted,
+	or Redis refused a command.
 
-*3*
-	Redis or the cluster did not answer, Redis is loading or is a replica that is not in sync, or the keyspace was emptied or dropped
-	meanwhile. Some keys may have been copied. Follow the error's advice, if it has any, and run the command again.
-
-*4*
-	A put got no answer in time, and may have been stored. Run the command again.
+*3*, *4*
+	The import is incomplete, and some keys may have been copied. Follow the error's advice, if it has any, and run the command
+	again.
 
 *7*
-	Redis needs a password, refused it or does not let its user run a command, kv denied the writes (*kv-access*(1)), or other users may read a file with a password or
-	key.
-
-*8*
-	Another file cannot be read, or stdout cannot be written.
-
-# ENVIRONMENT
-
-*KV_ENDPOINT*, *KV_TIMEOUT*, *KV_CONFIG*
-	See *OPTIONS*. The timeout applies to Redis, too.
+	Redis needs a password, refused it, or does not let its user run a command. Or other users may read the password's file.
 
 # EXAMPLES
 

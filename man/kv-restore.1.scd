@@ -7,7 +7,7 @@ kv-restore - restore keys from a backup or a dump
 # SYNOPSIS
 
 *kv-restore* *--from* _DIR_ [*--keyspace* _NAME_] [options]++
-*kv-restore* [options] <_FILE_
+*kv-restore* *--keyspace* _NAME_ [options] <_FILE_
 
 # DESCRIPTION
 
@@ -22,8 +22,8 @@ Saved values, including siblings, replace the current ones, and other keys stay.
 changes nothing. Only keys that differ are written, so repeat the command after an interruption. A failed key does not stop the
 others; the first ten are named on stderr. Memory is bounded.
 
-A restore is not atomic: a concurrent write can be overwritten, deleted, or become a sibling. Transactions in a complete backup are
-whole after a restore into an empty keyspace or with *--exact*, unless *kv-restore* warns. Counters and locks are set back, which
+A restore is not atomic: a concurrent write can be overwritten, deleted, or become a sibling. Transactions in a complete backup or
+dump are atomic after a restore into an empty keyspace or with *--exact*, unless *kv-restore* warns. Counters and locks are set back, which
 stops the commands under *kv-lock*(1); fences keep rising. A key can get up to 20,000 siblings, or 76 MiB.
 
 A line on stderr counts each keyspace's keys as _read_, _restored_, _deleted_, _unchanged_, _expired_, _skipped_ (*--resume*),
@@ -57,7 +57,10 @@ R + W stays above N if it was. A lowered N is automatic (*kv-keyspace*(1)), and 
 keyspace gets as many replicas as the hosts allow, up to 3, also when hosts join later. The plan shows these differences.
 
 Protection is never removed, and *the read-only flag is not restored*. A read-only keyspace stops the restore before any change.
-A size limit is restored after the keys. An existing one applies throughout, and is never lowered or removed.
+An existing size limit applies to the restore, and is never lowered or removed.
+
+A keyspace without a size limit gets the backup's limit after its keys, because they may exceed it. Until then, its limit is
+65536TiB. A repeated restore recognizes an unfinished keyspace by that value, and gives it the backup's limit and protection.
 
 ## Clients
 
@@ -67,8 +70,8 @@ the clients that were revoked after the backup.
 
 # RESTORING A DUMP
 
-Without *--from*, stdin is a dump of any keyspace. Create the keyspace first, with the original kind, ttl and key groups. A damaged
-or truncated dump is restored up to the damage.
+Without *--from*, stdin is a dump. A dump does not record its keyspace, so *--keyspace* must name the target. Create that keyspace
+first, with the original kind, ttl and key groups. A damaged or truncated dump is restored up to the damage (exit 6).
 
 # EXPIRY
 
@@ -79,8 +82,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 # OPTIONS
 
 *--from* _DIR_
-	Restore this backup, or the newest in _DIR_ (*kv-backup*(1)). *--keyspace* selects one keyspace and no clients;
-	*KV_KEYSPACE* and kv.toml do not.
+	Restore this backup, or the newest in _DIR_ (*kv-backup*(1)).
 
 ; include as-of
 
@@ -91,8 +93,9 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 	Restore only keys that begin with _P_, which must not be empty.
 
 *--exact*
-	Also delete the selected keys, by default all, that are missing or expired in the backup. A backup that may lack acknowledged
-	writes is refused (exit 2), unless *--from* names it itself.
+	Also delete the selected keys, by default all, that are missing or expired in the backup. If the backup may lack
+	acknowledged writes, this could delete keys that were only not read. The command then exits 2. To use that backup anyway, give
+	*--from* its own path, and not the directory that contains it.
 
 *--dry-run*
 	With *--from*: verify, and only print the plan or the counts.
@@ -102,8 +105,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 *--restore-settings*
 	With *--from*: also give keyspaces that have keys the backup's R, W, strictness, ttl, protection and size limit. N, placement
-	and key groups stay. Use it when you repeat an interrupted restore, to get the size limits. It excludes *--key*, *--prefix*
-	and *--exact*.
+	and key groups stay. It excludes *--key*, *--prefix* and *--exact*.
 
 *--keep-existing*
 	Restore only missing keys. A resumed run also completes partly restored siblings. This excludes *--exact*.
@@ -120,7 +122,9 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 ; include strict
 
-; include keyspace
+*--keyspace* _NAME_
+	Restore a dump into this keyspace. With *--from*, restore only this keyspace, and no clients. *KV_KEYSPACE* and kv.toml do not
+	apply.
 
 ; include endpoint
 
@@ -135,37 +139,17 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 # EXIT STATUS
 
-; include exit-order
-
-*0*
-	Everything was restored.
+The codes are those of *kv*(7), with these additions:
 
 *1*
 	The input was restored, but is marked as incomplete, lacks a keyspace that *kv-backup* could not read, or lacks a *--key*
 	(without *--exact*). This also applies to *--dry-run*. Or you have declined, and nothing was restored.
 
 *2*
-	The usage, a setting or the input is invalid, no backup can be chosen, or confirmation is missing. Or a keyspace is missing or
-	of the wrong kind, a value is too large, or a key for a cp or lww keyspace has siblings.
+	A keyspace is missing or of the wrong kind, a value is too large, or a key for a cp or lww keyspace has siblings.
 
-*3*
-	Some keys were not restored: the cluster was unavailable, or the keyspace was emptied. Retry.
-
-*4*
-	The outcome for some keys is unknown. Retry.
-
-*6*
-	The input is damaged or truncated, or too many replicas are corrupt.
-
-; include exit-denied
-; include exit-read-only
-
-*8*
-	Reading the input or using the *--resume* file failed.
-
-# ENVIRONMENT
-
-; include client-environment
+*3*, *4*
+	Some keys may not have been restored, because the cluster was unavailable or the keyspace was emptied. Repeat the command.
 
 # EXAMPLES
 
