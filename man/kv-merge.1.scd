@@ -24,7 +24,8 @@ The result gets the siblings' latest expiry, or none if any sibling has none.
 # OPTIONS
 
 *--with* _CMD_
-	Run this shell command with the values on stdin. A missing final newline is added to each.
+	Run this shell command with the values on stdin. A missing final newline is added to each. If any stage of its pipeline
+	fails, nothing is stored (FILTERS in *kv-update*(1)).
 
 *--files*
 	Pass the values unchanged as temporary files, named in *"$@"*, instead of on stdin.
@@ -101,4 +102,4 @@ $ kv-merge photo:7 --files --with 'cat "$(ls -S "$@" | head -n 1)"'
 
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-put*(1), *kv-consistency*(7)
+*kv*(7), *kv-get*(1), *kv-put*(1), *kv-update*(1), *kv-consistency*(7)

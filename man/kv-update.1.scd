@@ -24,6 +24,14 @@ expiring value.
 Alone, *--ttl* and *--no-expiry* change only the expiry. This also works in an ap keyspace, where a concurrent write becomes a
 sibling, but not in an lww keyspace.
 
+# FILTERS
+
+The _CMD_ of *kv-update*, *kv-merge*(1) and *kv-txn*(1) runs under _/bin/bash --posix -O xpg\_echo -o pipefail_. If any stage of its
+pipeline fails, nothing is stored. Of several commands in sequence, only the last one counts, so join them with *&&*.
+
+Two ordinary commands can fail a pipeline. *head* stops reading early, which can end the stage before it; use *sed -n 1p* instead.
+*grep* exits 1 if nothing matches; use *sed -n /*_PATTERN_*/p*.
+
 # OPTIONS
 
 *--add* _N_

@@ -68,7 +68,7 @@ see. It retries them every 30 seconds, which delays changes by up to five second
 	Exit after the first change, and after running any *--exec* command.
 
 *--exec* _COMMAND_
-	Run this shell command after changes, including a put of the same value, and after a reset if the state may differ. It starts
+	Run this command with _/bin/sh_ after changes, including a put of the same value, and after a reset if the state may differ. It starts
 	when all known changes are printed, or after about a second.
 
 	Runs never overlap, and changes during one cause another. The command has an empty stdin, and shares stdout and stderr. If it

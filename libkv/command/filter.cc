@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include <fcntl.h>
@@ -39,9 +40,20 @@ Result<Pipe> make_pipe() {
   return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
 }
 
-/// sh -c COMMAND with these as stdin and stdout, and signals as a shell would give them.
-Result<pid_t> start(const Filter& filter, int input, int output) {
-  std::vector<std::string> words{"sh", "-c", filter.command, "sh"};
+/// The shell's path and options. Debian 12's sh has no pipefail. With the other two options, bash
+/// reads no start-up file, and its echo expands backslashes as that of sh does.
+constexpr const char* kFilterShell[] = {"/bin/bash", "--posix", "-O", "xpg_echo", "-o", "pipefail"};
+constexpr const char* kPlainShell[] = {"/bin/sh"};
+
+constexpr const char* kPipelineAdvice =
+    "; nothing was stored. Every stage of a pipeline must succeed: head can make the stage before "
+    "it fail (use sed -n 1p), and grep fails without a match (use sed -n /PATTERN/p)";
+
+/// Runs the command with these as stdin and stdout, and signals as a shell would give them.
+Result<pid_t> start(std::span<const char* const> shell, const Filter& filter, int input,
+                    int output) {
+  std::vector<std::string> words(shell.begin(), shell.end());
+  words.insert(words.end(), {"-c", filter.command, "sh"});
   words.insert(words.end(), filter.arguments.begin(), filter.arguments.end());
   std::vector<char*> pointers;
   for (std::string& word : words) pointers.push_back(word.data());
@@ -60,10 +72,11 @@ Result<pid_t> start(const Filter& filter, int input, int output) {
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
   pid_t process = 0;
   const int failed =
-      ::posix_spawn(&process, "/bin/sh", &files, &attributes, pointers.data(), environ);
+      ::posix_spawn(&process, shell[0], &files, &attributes, pointers.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&files);
-  if (failed != 0) return cannot((filter.name + " could not be started").c_str(), failed);
+  if (failed != 0)
+    return cannot((filter.name + " could not be started with " + shell[0]).c_str(), failed);
   return process;
 }
 
@@ -122,27 +135,27 @@ Result<pid_t> start_in_background(const Filter& filter) {
   std::signal(SIGCHLD, SIG_DFL);
   const Descriptor null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null.valid()) return cannot("/dev/null", errno);
-  return start(filter, null.get(), null.get());
+  return start(kPlainShell, filter, null.get(), null.get());
 }
 
 Result<std::string> run_filter(const Filter& filter, BytesView input) {
   std::signal(SIGPIPE, SIG_IGN);
   KV_ASSIGN(Pipe to, make_pipe());
   KV_ASSIGN(Pipe from, make_pipe());
-  KV_ASSIGN(const pid_t process, start(filter, to.reader.get(), from.writer.get()));
+  KV_ASSIGN(const pid_t process, start(kFilterShell, filter, to.reader.get(), from.writer.get()));
   to.reader.close();
   from.writer.close();
   Result<std::string> output =
       converse(filter, std::move(to.writer), std::move(from.reader), input);
   const Status ended = wait_for(process, filter.name);
-  if (output && !ended) return fail(ended.error());
+  if (output && !ended) return fail(ended.error().kind, ended.error().what + kPipelineAdvice);
   return output;
 }
 
 Status run_shell(const std::string& command, const std::string& name, int input) {
   KV_ASSIGN(Pipe nothing, make_pipe());
   nothing.writer.close();
-  KV_ASSIGN(const pid_t process, start({.command = command, .name = name},
+  KV_ASSIGN(const pid_t process, start(kPlainShell, {.command = command, .name = name},
                                        input >= 0 ? input : nothing.reader.get(), STDOUT_FILENO));
   return wait_for(process, name);
 }

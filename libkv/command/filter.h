@@ -13,29 +13,31 @@
 namespace kv {
 
 struct Filter {
-  std::string command;                      ///< Given to sh -c.
+  std::string command;                      ///< Given to the shell with -c.
   std::vector<std::string> arguments = {};  ///< Its "$@".
   size_t output_bytes_max = 0;
   std::string name = "the filter";  ///< For the message that it has failed.
 };
 
 /// The filter's output for `input`, which it need not read to the end. Its stderr is this
-/// process's. Errors: io (it failed, and how; it could not be started), invalid (more output than
+/// process's. It runs under bash with pipefail, so it fails if any stage of its pipeline does.
+/// Errors: io (it failed, and how; it could not be started), invalid (more output than
 /// allowed; it is ended by SIGPIPE then, or runs on without a reader).
 Result<std::string> run_filter(const Filter& filter, BytesView input);
 
-/// A filter that fails within a pipeline prints nothing, and the pipeline may still exit 0.
+/// Some filters print nothing and exit 0 if their input is not what they expect.
 inline Error empty_output_error() {
   return {ErrorKind::invalid,
           "the filter has printed nothing, so nothing was stored: use --allow-empty if the value "
           "may be empty"};
 }
 
-/// Runs a shell command with this process's stdout and stderr, and waits for it. Its stdin is
+/// Runs a command under sh, with this process's stdout and stderr, and waits for it. Its stdin is
 /// the descriptor `input`, or empty if that is negative. Errors: io, with `name` in the message.
 Status run_shell(const std::string& command, const std::string& name, int input);
 
-/// Starts the command with /dev/null as stdin and stdout. The caller must wait for the process.
+/// Starts the command under sh, with /dev/null as stdin and stdout. The caller must wait for the
+/// process.
 Result<pid_t> start_in_background(const Filter& filter);
 
 /// Turns a status of waitpid(2) other than success into an io error, with `name` in the message.

@@ -22,7 +22,7 @@ values_of() {
 @test "an empty value from a filter, a pipe or a device needs --allow-empty" {
   use_keyspaces
   kv-put siblings a && kv-put --sibling siblings b
-  assert_exit 2 kv-merge siblings --with 'false | cat'
+  assert_exit 2 kv-merge siblings --with true
   assert_equal "$(values_of siblings)" 'a b'
   kv-merge siblings --with true --allow-empty
   assert_equal "$(kv-get siblings)" ''
@@ -33,7 +33,7 @@ values_of() {
   assert_message --allow-empty
   false | assert_exit 2 kv-put k -
   assert_exit 2 kv-put k --file <(false)
-  assert_exit 2 kv-update k --with 'false | cat'
+  assert_exit 2 kv-update k --with true
   assert_exit 1 kv-update missing --with cat
   assert_equal "$(kv-get k)" kept
   : >empty
