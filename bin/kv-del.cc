@@ -12,7 +12,10 @@ int main(int argc, char** argv) {
       .arguments = {{"KEY", "a key; - reads keys from stdin, one per line", &options.keys}},
       .options =
           {
-              {"-0,--null", "", "read keys that end in NUL from stdin", &options.null},
+              {"-0,--null", "", "read keys that end in NUL from stdin; this needs --keys",
+               &options.null},
+              {"--keys", "", "state that stdin has only keys, as from kv-scan --keys",
+               &options.keys_only},
               {"--jsonl", "", "read keys from stdin as JSON Lines, each with its context if any",
                &options.json_lines},
               {"--tsv", "", "read keys from stdin, one per line, escaped", &options.tsv},

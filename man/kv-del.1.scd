@@ -8,7 +8,7 @@ kv-del - delete keys
 
 *kv-del* [options] _KEY_...++
 *kv-del* [options] *--prefix* _P_++
-*kv-del* [options] [*-0*|*--tsv*|*--jsonl*] *-*
+*kv-del* [options] [*--keys* *-0*|*--tsv*|*--jsonl*] *-*
 
 # DESCRIPTION
 
@@ -16,7 +16,7 @@ kv-del - delete keys
 
 ```
 $ kv-del greeting
-$ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del -0
+$ kv-scan --from log:2025 --to log:2026 --keys -0 | kv-del --keys -0
 ```
 
 With *-* or a format option, it reads keys from stdin like a stream of *kv-put*(1), but applies them in any order. Without a format,
@@ -37,7 +37,10 @@ each line is one literal key; lines that contain a tab or look like JSON records
 	With *--prefix*: only print how many keys would be deleted.
 
 *-0*, *--null*
-	Read NUL-terminated keys. *Use kv-scan with --keys*, or each value is read as another key.
+	Read NUL-terminated keys. This needs *--keys*, because *kv-scan -0* also prints values, which would be taken for keys.
+
+*--keys*
+	State that stdin has only keys, as *kv-scan --keys* prints them.
 
 *--jsonl*
 	Read objects with _key_ or _key\_b64_. A _context_ overrides *--context*, but is ignored if its _source_ is another key,

@@ -23,6 +23,7 @@ With a format option, it prints several keys in the order given. A missing key i
 
 With *-*, it reads keys from stdin in that format, as *kv-scan --keys* writes them, and marks values that it cannot read or print
 as missing (*kv-scan*(1)). Without a format, each line is one literal key; several need *--meta*, *--siblings* or *--to*.
+With *-0*, every string on stdin is a key, so give *kv-scan* the option *--keys*.
 
 ; include key-input
 

@@ -360,7 +360,7 @@ client_commands=('kv-put k v' 'kv-get k' 'kv-get -0 k j' 'kv-del k' kv-scan kv-s
   printf '%s\tv\n' c d e >lines
   assert_exit 2 kv-put --tsv --resume position <lines
   grep -q 'belongs to another input or keyspace' err
-  assert_exit 2 kv-del -0 --resume position </dev/null
+  assert_exit 2 kv-del --keys -0 --resume position </dev/null
   printf 'one\0two\0' >names
   assert_exit 2 kv-del - <names
   assert_message 'use -0'

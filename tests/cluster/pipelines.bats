@@ -16,3 +16,15 @@ load http
   grep -q "head .* grep " err
   assert_equal "$(kv-get k)" kept
 }
+
+@test "kv-del does not take values for keys" {
+  use_http 3
+  printf '%s\t%s\n' session:1 user:ann user:ann Ann | kv-put --tsv
+  kv-scan --prefix session: -0 >pairs
+  assert_exit 2 kv-del -0 <pairs
+  assert_message --keys
+  assert_exit 2 kv-del --keys user:ann
+  assert_equal "$(kv-scan --count)" 2
+  kv-scan --prefix session: --keys -0 | kv-del --keys -0
+  assert_equal "$(kv-scan --keys)" user:ann
+}

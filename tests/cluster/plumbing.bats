@@ -148,7 +148,7 @@ PYTHON
   kv-scan -0 --keyspace "$KV_KEYSPACE-copy" | cmp - scanned
   # And keys to kv-get and kv-del.
   kv-scan -0 --keys | kv-get -0 - | cmp - scanned
-  kv-scan -0 --keys | kv-del -0 2>err
+  kv-scan -0 --keys | kv-del --keys -0 2>err
   assert_equal "$(kv-scan -0 | wc -c)" 0
   assert_equal "$(kv-scan -0 --keyspace "$KV_KEYSPACE-copy" | wc -c)" "$(wc -c <scanned)"
 }
@@ -268,7 +268,7 @@ PYTHON
   grep -q 'the input is incomplete' err
   kv-scan --keys --prefix old: -0 | kv-get -0 - 2>err >pairs || true
   assert_exit 2 kv-put -0 <pairs
-  kv-scan --keys --prefix new: -0 | kv-del -0 2>err
+  kv-scan --keys --prefix new: -0 | kv-del --keys -0 2>err
   # With --siblings all of it moves, and what others write meanwhile stays where it is.
   kv-scan --prefix old: --jsonl --siblings >old.jsonl
   jq -c '.key |= sub("^old:"; "new:")' old.jsonl >lines
@@ -381,7 +381,7 @@ saves_nothing() {
   assert_exit 0 kv-del a
   assert_exit 0 kv-del a nothing b
   assert_equal "$(kv-scan --keys | paste -sd ' ')" 'c d'
-  printf 'c\0nothing\0' | kv-del -0 2>err
+  printf 'c\0nothing\0' | kv-del --keys -0 2>err
   assert_equal "$(kv-scan --keys)" d
   kv-scan --tsv | cmp - <(printf 'd\tv\n')
 }

@@ -45,8 +45,8 @@ const char* why_not_a_key(BytesView line) {
   if (line.starts_with(kRejectStart))
     return "is a rejected record, and not a key: use --jsonl to retry a rejects file";
   if (line.find('\t') == BytesView::npos && !line.starts_with("{\"key")) return nullptr;
-  return "looks like a key with a value: use kv-scan --keys to list only keys, or -0 if this is a "
-         "key";
+  return "looks like a key with a value: use kv-scan --keys to list only keys, or --keys -0 if "
+         "this is a key";
 }
 
 class BulkPut {

@@ -44,6 +44,8 @@ Status check(const DeleteOptions& options) {
                 "--context cannot be combined with --if-absent, --if-present or --if-context");
   if (options.keeps_position && !options.resume)
     return fail(ErrorKind::invalid, "--keep-position needs --resume");
+  if (options.keys_only && !stream_format(options))
+    return fail(ErrorKind::invalid, "--keys describes stdin: add -0, or remove --keys");
   if (options.prefix) return check_prefix(options);
   if (options.is_dry_run) return fail(ErrorKind::invalid, "--dry-run is for --prefix");
   if (options.yes) return fail(ErrorKind::invalid, "--yes is for --prefix");
@@ -54,6 +56,10 @@ Status check(const DeleteOptions& options) {
     return fail(
         ErrorKind::invalid,
         "-0, --jsonl and --tsv read the keys from stdin: remove the keys from the command line");
+  if (options.null && !options.keys_only)
+    return fail(ErrorKind::invalid,
+                "-0 cannot tell keys from values, so nothing was deleted: add --keys if stdin has "
+                "only keys, as in kv-scan --keys -0 | kv-del --keys -0");
   if (!is_stream && options.keys.empty()) return fail(ErrorKind::invalid, "no key");
   if (!is_stream && std::ranges::count(options.keys, "-") > 0)
     return fail(ErrorKind::invalid,

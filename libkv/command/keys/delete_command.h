@@ -16,6 +16,7 @@ namespace kv {
 struct DeleteOptions {
   std::vector<std::string> keys;  ///< `-` alone: they come on stdin.
   bool null = false, json_lines = false, tsv = false;
+  bool keys_only = false;  ///< The user states that stdin has no values.
   std::optional<std::string> prefix;
   bool yes = false;  ///< Do not ask before deleting by prefix.
   std::optional<std::string> context;
