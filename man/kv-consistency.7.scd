@@ -337,7 +337,7 @@ start a member with an empty directory instead of a snapshot. kv cannot detect t
 
 ## Concurrent writes in ap keyspaces
 
-- An unconditional delete may remove a concurrent put. *kv-del --context* keeps such puts, except in an lww keyspace.
+- An unconditional delete may remove a concurrent put. *kv-del --context* keeps such puts; an lww keyspace refuses it.
 - An unconditional put may fail to replace an older value that has a later timestamp. That value stays as a sibling, or wins in an lww
   keyspace.
 - A put that ended as *unknown* can survive a later put or delete that missed its replica. A write with *--strict --w all*

@@ -50,8 +50,8 @@ each line is one literal key; lines that contain a tab or look like JSON records
 	Read one escaped key per line.
 
 *--context* _FILE_
-	Delete only the values that *kv-get --context-to* _FILE_ read. Later ones remain, except in an lww keyspace. In a cp keyspace,
-	this means *--if-context*.
+	Delete only the values that *kv-get --context-to* _FILE_ read. Later ones remain. In a cp keyspace, this means
+	*--if-context*. An lww keyspace could not keep a later value, so it refuses every context, also that of a JSON line.
 
 *--if-present*, *--if-absent*, *--if-context* _FILE_
 	In a cp keyspace: succeed only if the key exists, is absent, or is unchanged since _FILE_ was saved.

@@ -107,7 +107,7 @@ With *-0*, every string on stdin is a key, so give *kv-scan* the option *--keys*
 
 # EXAMPLES
 
-Change a value without losing a concurrent write:
+Change a value without losing a concurrent write. An lww keyspace cannot promise that, so *kv-put* refuses the context there.
 
 ```
 $ kv-get --context-to ctx cart:7 >old &&

@@ -53,7 +53,7 @@ ahead and sends each partition's records together, so records of different keys 
 
 *--context* _FILE_
 	Replace only the values that *kv-get --context-to* _FILE_ read. Later ones remain as siblings. In a cp keyspace, this means
-	*--if-context*.
+	*--if-context*. An lww keyspace refuses a context.
 
 *--context-to* _FILE_
 	Save a single put's new context in _FILE_, which may be a pipe. A failed put leaves it unchanged.

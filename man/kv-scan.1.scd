@@ -179,7 +179,8 @@ $ kv-scan --meta | awk -F '\\t' '$4 < "2026-10" && $2 > 1e6 { print $1 }' | kv-d
 ```
 
 Rename a prefix of UTF-8 keys, replacing any values under the new names. A value that is written meanwhile remains under its old
-key.
+key; in a cp keyspace, *kv-del* then exits 5. An lww keyspace cannot keep such a value, so *kv-del* exits 2 there and deletes
+nothing. Stop its writers first, and end with *kv-del --prefix old:* instead.
 
 ```
 $ set -o pipefail

@@ -179,6 +179,11 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
   if (request.mode == PutMode::sibling && keyspace.last_write_wins)
     return no("keyspace " + request.keyspace +
               " is lww, so a sibling would replace the key's value: merge the values first");
+  // The write would get a new timestamp, and so replace a later value that its writer never saw.
+  if (request.mode == PutMode::over_context && keyspace.last_write_wins)
+    return no("keyspace " + request.keyspace +
+              " is lww, where a context cannot protect a later write: remove the context to write "
+              "regardless, or use a keyspace without --lww");
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +
               " has no conditional puts: they need a keyspace made with --kind cp");

@@ -28,3 +28,68 @@ load http
   kv-scan --prefix session: --keys -0 | kv-del --keys -0
   assert_equal "$(kv-scan --keys)" user:ann
 }
+
+# line_from SOURCE: prints the key k with its context.
+line_from() {
+  case $1 in
+    get) kv-get --jsonl k ;;
+    scan) kv-scan --jsonl --siblings ;;
+    http) curl -fsS "$url/v1/$KV_KEYSPACE/k?siblings" ;;
+  esac
+}
+
+# write_with WRITER: replaces or deletes k with the context in the file `line`.
+write_with() {
+  jq -r .context line >context
+  case $1 in
+    put) kv-put --context context k stale ;;
+    del) kv-del --context context k ;;
+    put-line) kv-put --jsonl <line ;;
+    del-line) kv-del --jsonl <line ;;
+    txn) kv-txn --jsonl <line ;;
+    http-put) curl -fsS -X PUT -H "Kv-Context: $(<context)" --data-binary stale "$url/v1/$KV_KEYSPACE/k" ;;
+    http-del) curl -fsS -X DELETE -H "Kv-Context: $(<context)" "$url/v1/$KV_KEYSPACE/k" ;;
+  esac
+}
+
+WRITERS=(put del put-line del-line http-put http-del)
+
+# assert_contexts_honoured WRITER…
+assert_contexts_honoured() {
+  local source writer
+  for source in get scan http; do
+    for writer; do
+      kv-put k first && kv-put k second && line_from "$source" >line
+      write_with "$writer" || fail "$writer has refused the context of $source"
+      kv-put k third && line_from "$source" >line && kv-put k later
+      write_with "$writer" || [[ $KV_KEYSPACE == "$cp" ]]
+      kv-get --siblings k | grep -q '"later"' || fail "$writer has lost a write with the context of $source"
+    done
+  done
+}
+
+@test "a printed context is accepted, and protects a later write" {
+  use_http 3
+  assert_contexts_honoured "${WRITERS[@]}"
+  kv-keyspace create "$ap-strict" --strict
+  KV_KEYSPACE=$ap-strict assert_contexts_honoured put del-line
+  KV_KEYSPACE=$cp assert_contexts_honoured "${WRITERS[@]}" txn
+}
+
+@test "an lww keyspace refuses a context, and takes the same line without it" {
+  use_http 3
+  export KV_KEYSPACE=$ap-lww
+  kv-keyspace create "$KV_KEYSPACE" --lww
+  assert_exit 1 kv-get --context-to missing k
+  kv-put k first && line_from scan >line && kv-put k later
+  assert_exit 2 kv-put --context missing k stale
+  assert_message 'is lww'
+  local writer
+  for writer in "${WRITERS[@]}"; do
+    if write_with "$writer"; then fail "$writer has taken the context"; fi
+  done
+  assert_equal "$(kv-get k)" later
+  jq -c '.key = "copy"' line | kv-put --jsonl
+  jq -c 'del(.context)' line | kv-del --jsonl
+  assert_equal "$(kv-scan)" $'copy\tfirst'
+}

@@ -141,7 +141,8 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
   const auto context = contexts_.find(key_);
   if (random_.chance(options_.siblings) && !keyspace.last_write_wins) {
     put.mode = PutMode::sibling;
-  } else if (context != contexts_.end() && random_.chance(options_.contexts)) {
+  } else if (context != contexts_.end() && random_.chance(options_.contexts) &&
+             !keyspace.last_write_wins) {
     put.mode = PutMode::over_context;
     put.context = context->second;
   }

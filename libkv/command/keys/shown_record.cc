@@ -6,6 +6,7 @@
 
 #include "libkv/codec/context_codec.h"
 #include "libkv/frontend/put_ttl.h"
+#include "libkv/model/register.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
@@ -35,6 +36,13 @@ JsonLine more_members(const Sibling& sibling, const ShowOptions& options,
   return members;
 }
 
+/// A scan returns all recent versions of a linearizable key, but a write takes only the newest.
+std::string context_text_of(const Record& record) {
+  if (record.kind != RecordKind::linearizable || record.context.puts().empty())
+    return context_to_text(record.context);
+  return context_to_text(context_of(version_of(record, Round())));
+}
+
 }  // namespace
 
 Status show(BytesView key, const Record& record, const ShowOptions& options, RecordWriter& writer) {
@@ -44,7 +52,7 @@ Status show(BytesView key, const Record& record, const ShowOptions& options, Rec
                                          "--context resolves them");
   std::string context, source;
   if (options.origin != nullptr) {
-    context = context_to_text(record.context);
+    context = context_text_of(record);
     source = source_of(*options.origin, key, record.siblings.size());
   }
   for (const Sibling& sibling : record.siblings) {

@@ -139,8 +139,8 @@ Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& 
   KV_TRY(take_line_condition(members, &key));
   if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
   KV_TRY(take_line_change(members, &key));
-  // kv-get --meta prints these.
-  for (const char* ignored : {"timestamp", "size", "source"}) members.take(ignored);
+  // kv-get and kv-scan print these.
+  for (const char* ignored : {"timestamp", "size", "source", "dot"}) members.take(ignored);
   KV_TRY(
       members.check_all_taken("is unknown: use key, value, ttl, expiry, delete, if_absent, "
                               "if_present, if_value or context"));
