@@ -19,7 +19,8 @@ $ kv-get greeting
 hello
 ```
 
-With a format option, it prints several keys in the order given. A missing key is reported on stderr and skipped.
+With a format option, it prints several keys in the order given. A missing key is reported on stderr and skipped. On a
+terminal, such a listing shows control characters as escapes, as *kv-scan*(1) does.
 
 With *-*, it reads keys from stdin in that format, as *kv-scan --keys* writes them, and marks values that it cannot read or print
 as missing (*kv-scan*(1)). Without a format, each line is one literal key; several need *--meta*, *--siblings* or *--to*.

@@ -18,6 +18,9 @@ user:1  Ada
 user:2  Grace
 ```
 
+On a terminal, control characters and bytes that are not UTF-8 are shown as escapes, such as \\x1b, unless the format has its own.
+Pipes and files get the exact bytes.
+
 A scan is not a snapshot: it may or may not show concurrent changes. It includes every key that exists for the whole scan, or
 exits 3. If a partition has only replicas that have lost data or are unconfirmed after a restart, a sloppy scan prints what they
 have before it exits 3; *--strict* fails at once.

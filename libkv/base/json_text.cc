@@ -33,11 +33,15 @@ void append_escaped(std::string& out, char c) {
   }
 }
 
+/// REQUIRES: is_utf8(text).
 void append_utf8(std::string& out, BytesView text) {
   size_t plain = 0;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (!is_special(text[i])) continue;
+    // Terminals obey U+0080 to U+009F. The second byte of each is its code point.
+    const bool is_c1 = text[i] == '\xc2' && static_cast<unsigned char>(text[i + 1]) < 0xa0;
+    if (!is_c1 && !is_special(text[i])) continue;
     out.append(text.substr(plain, i - plain));
+    if (is_c1) ++i;
     append_escaped(out, text[i]);
     plain = i + 1;
   }

@@ -2,7 +2,8 @@
 
 #include <cstdio>
 
-#include "libkv/base/hex.h"
+#include "libkv/base/terminal_text.h"
+#include "libkv/base/utf8.h"
 
 namespace kv {
 
@@ -13,21 +14,17 @@ bool needs_quotes(std::string_view text) {
   for (const char c : text)
     if (static_cast<unsigned char>(c) <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7f)
       return true;
-  return false;
+  return !is_utf8(text) || has_c1_control(text);
 }
 
 std::string quoted(std::string_view text) {
-  std::string out = "\"";
+  std::string inside;
   for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) {
-      out += hex_escape(c);
-    } else {
-      out += c;
-    }
+    if (c == '"' || c == '\\') inside += '\\';
+    inside += c;
   }
+  std::string out = "\"";
+  append_for_terminal(out, inside);
   return out + '"';
 }
 

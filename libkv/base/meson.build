@@ -18,6 +18,7 @@ room_sources += files(
   'random.cc',
   'result.cc',
   'scratch_file_system.cc',
+  'terminal_text.cc',
   'utf8.cc',
   'write_through_file.cc',
 )

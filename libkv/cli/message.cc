@@ -1,10 +1,9 @@
 #include "libkv/cli/message.h"
 
-#include <algorithm>
-
 #include <unistd.h>
 
 #include "libkv/base/hex.h"
+#include "libkv/base/terminal_text.h"
 #include "libkv/base/utf8.h"
 
 namespace kv {
@@ -15,26 +14,6 @@ constexpr size_t kShownBytesMax = 200;
 bool is_control(char c) {
   const auto value = static_cast<unsigned char>(c);
   return value < 0x20 || value == 0x7f;
-}
-
-/// Returns the length of the character that `text` begins with, or 0 if it must not be shown.
-size_t shown_length(std::string_view text) {
-  constexpr size_t kCharacterBytesMax = 4;
-  if (is_control(text[0])) return 0;
-  for (size_t length = 1; length <= std::min(kCharacterBytesMax, text.size()); ++length) {
-    const std::string_view character = text.substr(0, length);
-    if (is_utf8(character)) return has_c1_control(character) ? 0 : length;
-  }
-  return 0;
-}
-
-void append_harmless(std::string& out, std::string_view text) {
-  while (!text.empty()) {
-    const size_t length = shown_length(text);
-    if (length == 0) out += hex_escape(text[0]);
-    out.append(text.substr(0, length));
-    text.remove_prefix(std::max<size_t>(length, 1));
-  }
 }
 
 }  // namespace
@@ -56,7 +35,7 @@ std::string printable(std::string_view text) {
 
 void Messages::write(std::string_view what, std::string_view end) const {
   std::string line = program_ + ": ";
-  append_harmless(line, what);
+  append_for_terminal(line, what);
   line.append(end);
   if (transcript_ != nullptr) {
     transcript_->append(line);

@@ -1,7 +1,10 @@
 #include "libkv/cli/record_writer.h"
 
+#include <unistd.h>
+
 #include "libkv/base/assert.h"
 #include "libkv/base/json_text.h"
+#include "libkv/base/terminal_text.h"
 #include "libkv/base/utf8.h"
 #include "libkv/cli/csv_text.h"
 #include "libkv/cli/json_record.h"
@@ -62,6 +65,26 @@ void set_json_record(std::string& out, const KeyValue& record, const JsonLine& m
 
 }  // namespace
 
+RecordWriter RecordWriter::to_stdout(Output& output, RecordFormat format, bool keys_only) {
+  RecordWriter writer(output, format, keys_only);
+  writer.is_for_terminal_ = ::isatty(STDOUT_FILENO) == 1;
+  return writer;
+}
+
+Status RecordWriter::emit() {
+  // JSON has its own escapes for all control characters.
+  if (!is_for_terminal_ || format_ == RecordFormat::json_lines || text_.empty())
+    return sink_.write(text_);
+  // No field of these two formats has the raw separator, so each one in the record is structure.
+  const BytesView separator = format_ == RecordFormat::tsv   ? "\t"
+                              : format_ == RecordFormat::nul ? BytesView("\0", 1)
+                                                             : "";
+  const size_t end = text_.size() - (format_ == RecordFormat::csv ? 2 : 1);
+  std::string shown;
+  append_for_terminal(shown, BytesView(text_).substr(0, end), separator);
+  return sink_.write(shown.append(text_, end));
+}
+
 Status RecordWriter::write_header(std::vector<std::string> columns) {
   columns_ = std::move(columns);
   text_ = keys_only_ || !columns_.empty() ? "key" : "key,value";
@@ -111,7 +134,7 @@ Status RecordWriter::write_about(BytesView key, std::string_view columns, const 
   text_.clear();
   append_tsv_key(text_, key);
   text_.append("\t").append(columns).append("\n");
-  return sink_.write(text_);
+  return emit();
 }
 
 Status RecordWriter::write_without_value(BytesView key, const JsonLine& more_members) {
@@ -127,7 +150,7 @@ Status RecordWriter::write_without_value(BytesView key, const JsonLine& more_mem
   } else {
     miss();
   }
-  return sink_.write(text_);
+  return emit();
 }
 
 Status RecordWriter::finish() {
@@ -149,7 +172,7 @@ Status RecordWriter::finish() {
 
 Status RecordWriter::write(const KeyValue& record, const JsonLine& more_members) {
   KV_TRY(compose(record, more_members));
-  return sink_.write(text_);
+  return emit();
 }
 
 }  // namespace kv

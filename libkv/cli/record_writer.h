@@ -29,6 +29,9 @@ class RecordWriter {
   RecordWriter(ByteSink& sink, RecordFormat format, bool keys_only = false)
       : sink_(sink), format_(format), keys_only_(keys_only) {}
 
+  /// Writes control characters in keys and values as `\xNN` if stdout is a terminal.
+  static RecordWriter to_stdout(Output& output, RecordFormat format, bool keys_only = false);
+
   /// invalid, with nothing written, if the format cannot hold the record: a NUL in `nul`; in
   /// `lines` a newline, or what a reader of lines drops. The error says which format can.
   /// Only json_lines shows `more_members`.
@@ -56,12 +59,15 @@ class RecordWriter {
   Status compose(const KeyValue& record, const JsonLine& more_members);
 
   Status append_csv(const KeyValue& record);
+  /// Writes `text_`, which is one record or nothing.
+  Status emit();
 
   ByteSink& sink_;
   std::vector<std::string> columns_, unseen_columns_;
   bool has_written_object_ = false;
   RecordFormat format_;
   bool keys_only_;
+  bool is_for_terminal_ = false;
   bool is_whole_ = true;
   std::string text_;
 };

@@ -93,3 +93,33 @@ assert_contexts_honoured() {
   jq -c 'del(.context)' line | kv-del --jsonl
   assert_equal "$(kv-scan)" $'copy\tfirst'
 }
+
+# on_terminal COMMAND…: prints what the command writes to a terminal.
+on_terminal() {
+  python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' "$@" </dev/null | sed 's/\r$//'
+}
+
+@test "listings show control characters as escapes on a terminal, and pipes get the bytes" {
+  use_http 3
+  export KV_KEYSPACE=$cp
+  local key=$'k\e[2K\xc2\x9b' value=$'\e]0;é\a\xc2\x9b\r\n.' options
+  kv-put "$key" "$value"
+  for options in '' --keys --meta --csv -0 --jsonl '--keys -0'; do
+    # shellcheck disable=SC2086 # There may be none, or several.
+    on_terminal kv-scan $options
+  done >shown
+  {
+    on_terminal kv-get --tsv "$key"
+    on_terminal kv-get -0 "$key"
+    on_terminal kv-get --meta "$key"
+    on_terminal kv-explain "$key"
+    on_terminal kv-txn "$key" --print --with 'jq -cM .'
+  } >>shown
+  assert_equal "$(grep -aoF '[2K' shown | wc -l)" 12
+  assert_equal "$(LC_ALL=C tr -dc '\033\007\233' <shown | wc -c)" 0
+  assert_equal "$(on_terminal kv-scan)" 'k\x1b[2K\xc2\x9b'$'\t''\x1b]0;é\x07\xc2\x9b\r\n.'
+  assert_equal "$(on_terminal kv-scan --csv | tr -d '\r')" 'k\x1b[2K\xc2\x9b,"\x1b]0;é\x07\xc2\x9b\x0d\x0a."'
+  kv-scan -0 | cmp - <(printf '%s\0' "$key" "$value")
+  assert_equal "$(kv-scan --jsonl)" '{"key":"k\u001b[2K\u009b","value":"\u001b]0;é\u0007\u009b\r\n."}'
+  on_terminal kv-get "$key" | grep -qF $'\e]0;'
+}

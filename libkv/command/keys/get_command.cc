@@ -128,7 +128,7 @@ class Get {
     const RecordFormat format = json            ? RecordFormat::json_lines
                                 : options_.null ? RecordFormat::nul
                                                 : RecordFormat::tsv;
-    RecordWriter writer(output_, format);
+    RecordWriter writer = RecordWriter::to_stdout(output_, format);
     // Keys on stdin make this a part of a pipeline: what comes behind must learn what is missing.
     const auto leave_out = [&](const std::string& key) {
       if (reads_stdin(options_) && tree_ == nullptr)

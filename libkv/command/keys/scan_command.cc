@@ -124,7 +124,8 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   RecordPages& scan =
       options.unordered || options.segment ? static_cast<RecordPages&>(unordered) : ordered;
   Output output;
-  RecordWriter writer(output, format_of(options), options.keys_only || options.meta);
+  RecordWriter writer =
+      RecordWriter::to_stdout(output, format_of(options), options.keys_only || options.meta);
   // A failed write is kept, and returned by the output's own finish().
   if (options.header || !options.columns.empty())
     static_cast<void>(writer.write_header(options.columns));

@@ -1,5 +1,8 @@
 #include "libkv/command/keys/txn_command.h"
 
+#include <unistd.h>
+
+#include "libkv/base/terminal_text.h"
 #include "libkv/command/filter.h"
 #include "libkv/command/keys/transaction_text.h"
 #include "libkv/command/outcome.h"
@@ -50,6 +53,14 @@ Result<std::string> transact_by_filter(Session& session, const TxnOptions& optio
   }
 }
 
+/// A filter's JSON may have raw control characters from the values, such as U+009B.
+std::string for_stdout(const std::string& json) {
+  if (::isatty(STDOUT_FILENO) != 1) return json;
+  std::string text;
+  append_for_terminal(text, json, "\t\n");
+  return text;
+}
+
 Result<std::string> perform_txn(const TxnOptions& options, const ClientFlags& flags) {
   if (options.json_lines && (options.with || options.print || !options.keys.empty()))
     return fail(ErrorKind::invalid,
@@ -75,7 +86,7 @@ Result<std::vector<msg::KeyRecord>> read_snapshot(Session& session,
 ExitCode run_txn(const TxnOptions& options, const ClientFlags& flags, const Messages& messages) {
   const Result<std::string> output = perform_txn(options, flags);
   if (!output) return tell_failure(messages, output.error());
-  const ExitCode code = output->empty() ? ExitCode::done : print(messages, *output);
+  const ExitCode code = output->empty() ? ExitCode::done : print(messages, for_stdout(*output));
   if (code != ExitCode::done)
     messages.say("the transaction has taken effect, and only its output is lost");
   return code;

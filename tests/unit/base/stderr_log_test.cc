@@ -56,6 +56,13 @@ TEST_F(StderrLogTest, WithoutAReaderEachLineIsQueuedOrCounted) {
   }
 }
 
+TEST(LogField, EscapesWhatATerminalWouldObey) {
+  EXPECT_EQ(LogField("key", std::string_view("\x1b[2K\"")).value, R"("\x1b[2K\"")");
+  EXPECT_EQ(LogField("key", std::string_view("\u009bK")).value, R"("\xc2\x9bK")");
+  EXPECT_EQ(LogField("key", std::string_view("\x9bK")).value, R"("\x9bK")");
+  EXPECT_EQ(LogField("key", std::string_view("\u00a9\u011b")).value, "\u00a9\u011b");
+}
+
 TEST_F(StderrLogTest, ALineThatCannotBeWrittenIsCounted) {
   StderrLog log(-1);
   log.info("event");
