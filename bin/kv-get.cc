@@ -33,10 +33,11 @@ int main(int argc, char** argv) {
                &options.r},
               {"--strict", "", "count only a key's own replicas, not fallbacks", &options.strict},
               {"--snapshot", "",
-               "read all keys as of one moment, in a keyspace with transactions; the default "
+               "read all keys as of one moment, in a cp keyspace; the default "
                "format is --tsv",
                &options.snapshot},
-              {"--to", "DIR", "write each value to the file DIR/KEY", &options.to},
+              {"--to", "DIR", "write each value to the file DIR/KEY; new files are private",
+               &options.to},
           },
       .examples = {{"kv-get greeting", "print the value, byte for byte"},
                    {"kv-get --context-to ctx cart:7 >cart", "read a value in order to change it"},

@@ -51,9 +51,15 @@ With *-0*, every string on stdin is a key, so give *kv-scan* the option *--keys*
 	Read all keys as of one moment. This needs a cp keyspace, and has the limits of *kv-txn*(1). The default format is *--tsv*.
 	After a failure, the output is only a mark that *kv-put* and *kv-txn* refuse.
 
+	Each JSON line has the field _snapshot_, which numbers it among all the keys that were named, including missing ones.
+	*kv-txn* refuses to commit a part of these lines. *kv-put* ignores the field, and stores each line on its own.
+
 *--to* _DIR_
-	Write each value to the file _DIR_/_KEY_, creating directories. An existing file keeps its mode, and is replaced only when the
-	new one is complete. A key is refused if it begins with a slash, or if a component is _.._ or a symbolic link.
+	Write each value to the file _DIR_/_KEY_, creating directories. Only the owner can read new files and directories, and an
+	existing file keeps its mode. A file appears or is replaced only when it is complete.
+
+	A key is refused if it begins with a slash, or if a component is _.._ or a symbolic link. It is also refused if this command has
+	already written another key to the same file, as with _a/b_, _a//b_ and _./a/b_.
 
 ; include keyspace
 

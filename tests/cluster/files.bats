@@ -87,6 +87,18 @@ PYTHON
   assert_equal "$(<to/good)" value
 }
 
+@test "extracted files are private, and keys that would share one are refused" {
+  use_shared_cluster 3 --partitions 16
+  printf '%s\t%s\n' site/a one site//a two ./site/a three ./site/b four | kv-put --tsv
+  umask 022
+  assert_exit 2 kv-get --to to site/a site//a ./site/a ./site/b
+  assert_equal "$(grep -c 'another key has the same file' err) $(<to/site/a) $(<to/site/b)" '2 one four'
+  assert_equal "$(stat -c %a to to/site to/site/* | xargs)" '700 700 600 600'
+  chmod 644 to/site/a
+  kv-get --to to site/a
+  assert_equal "$(stat -c %a to/site/a)" 644
+}
+
 @test "what cannot be stored is told, and costs only itself" {
   use_shared_cluster 3 --partitions 16
   mkdir tree

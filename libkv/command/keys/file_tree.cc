@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "libkv/base/hash.h"
 #include "libkv/base/hex.h"
 #include "libkv/base/posix_environment.h"
 #include "libkv/cli/output.h"
@@ -39,7 +40,11 @@ Result<std::vector<std::string>> names_of(BytesView key) {
   return names;
 }
 
-constexpr int kCreateFlags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
+uint64_t hash_of_path(const std::vector<std::string>& names) {
+  uint64_t hash = 0;
+  for (const std::string& name : names) hash = hash64(name, hash);
+  return hash;
+}
 
 /// Writes and closes a new file, and removes it if that fails.
 Status fill(int directory, const std::string& name, int file, BytesView value) {
@@ -50,10 +55,27 @@ Status fill(int directory, const std::string& name, int file, BytesView value) {
   return written ? finished : written;
 }
 
+Status write_atomically(int directory, const std::string& name, BytesView value) {
+  struct stat old;
+  const bool exists = ::fstatat(directory, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0;
+  if (!exists && errno != ENOENT) return failed();
+  if (exists && S_ISLNK(old.st_mode)) return refused("the existing file is a symbolic link");
+  const std::string temporary = ".kv-get." + hex_text(system_entropy(), 16);
+  const int file =
+      ::openat(directory, temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (file < 0) return failed();
+  if (exists) copy_permissions(old, file);
+  KV_TRY(fill(directory, temporary, file, value));
+  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) == 0) return {};
+  const auto error = failed();
+  ::unlinkat(directory, temporary.c_str(), 0);
+  return error;
+}
+
 }  // namespace
 
 Result<FileTree> FileTree::open(const std::string& directory) {
-  if (::mkdir(directory.c_str(), 0777) != 0 && errno != EEXIST)
+  if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST)
     return fail(ErrorKind::io, directory + ": " + std::strerror(errno));
   Descriptor top(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!top.valid()) return fail(ErrorKind::io, directory + ": " + std::strerror(errno));
@@ -69,7 +91,7 @@ Result<int> FileTree::enter(const std::vector<std::string>& names) {
   for (size_t i = common; i < names.size(); ++i) {
     const int above = open_.empty() ? top_.get() : open_.back().descriptor.get();
     const char* name = names[i].c_str();
-    if (::mkdirat(above, name, 0777) != 0 && errno != EEXIST) return failed();
+    if (::mkdirat(above, name, 0700) != 0 && errno != EEXIST) return failed();
     Descriptor below(::openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     struct stat status;
     if (!below.valid() && ::fstatat(above, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
@@ -89,24 +111,18 @@ Status FileTree::write(BytesView key, BytesView value) {
     return {};
   }
   if (names.empty() || key.ends_with("/.")) return refused("the key names no file");
+  const uint64_t path = hash_of_path(names);
+  if (const auto other = written_.find(path);
+      other != written_.end() && other->second != hash64(key))
+    return refused(
+        "another key has the same file, because a path ignores ./ and doubled slashes: extract "
+        "this key into another directory");
   const std::string name = std::move(names.back());
   names.pop_back();
   KV_ASSIGN(const int directory, enter(names));
-  const int file = ::openat(directory, name.c_str(), kCreateFlags, 0666);
-  if (file >= 0) return fill(directory, name, file, value);
-  struct stat old;
-  if (errno != EEXIST || ::fstatat(directory, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) != 0)
-    return failed();
-  if (S_ISLNK(old.st_mode)) return refused("the existing file is a symbolic link");
-  const std::string temporary = ".kv-get." + hex_text(system_entropy(), 16);
-  const int replacement = ::openat(directory, temporary.c_str(), kCreateFlags, 0600);
-  if (replacement < 0) return failed();
-  copy_permissions(old, replacement);
-  KV_TRY(fill(directory, temporary, replacement, value));
-  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) == 0) return {};
-  const auto error = failed();
-  ::unlinkat(directory, temporary.c_str(), 0);
-  return error;
+  KV_TRY(write_atomically(directory, name, value));
+  written_[path] = hash64(key);
+  return {};
 }
 
 Status FileTree::write(BytesView key, const Record& record) {

@@ -50,6 +50,13 @@ TEST_F(FileTreeTest, WritesFilesWithTheDirectoriesOnTheirWay) {
   EXPECT_TRUE(fs::is_directory(place_ / "to/empty/one"));
 }
 
+TEST_F(FileTreeTest, KeysDoNotShareAFile) {
+  EXPECT_TRUE(tree_->write("./a/b", "first"));
+  for (const char* key : {"a/b", "a//b", "a/./b"}) EXPECT_EQ(refusal(key), ErrorKind::invalid);
+  EXPECT_EQ(contents("to/a/b"), "first");
+  EXPECT_TRUE(tree_->write("ab", "other"));
+}
+
 TEST_F(FileTreeTest, NothingLeavesTheDirectory) {
   const std::string outside = (place_ / "outside").string();
   for (const std::string& key : {outside, std::string("../outside"), std::string("a/../../outside"),
