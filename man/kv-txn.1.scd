@@ -55,11 +55,15 @@ if all conditions hold.
 A line with only a key prints its _key_, _value_ (null if missing), _context_, _source_ and _expiry_.
 
 A key or value that is not a string stands for its compact JSON. For binary data, use _key\_b64_, _value\_b64_ and
-_if\_value\_b64_. The fields _timestamp_, _size_ and _source_ are ignored. Other fields, null values or conditions, and false flags
+_if\_value\_b64_. The fields _timestamp_, _size_, _dot_ and _source_ are ignored. Other fields, null values or conditions, and false flags
 are errors.
 
-*kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first. *jq* 1.6 exits 0 unless its
-last input fails, so use *jq -s*.
+The lines of *kv-get --snapshot --jsonl* have the field _snapshot_. If the input has one line of a snapshot, it must have a line
+for every key that *kv-get* was given, so a failed stage or a missing key commits nothing. Other lines may be added. To commit a
+part on purpose, delete the field, as with *jq -c 'del(.snapshot)'*. For keys that may be missing, *--with* is simpler.
+
+Without that field, *kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first. *jq* 1.6 exits 0
+unless its last input fails, so use *jq -s*.
 
 # OPTIONS
 

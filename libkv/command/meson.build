@@ -30,6 +30,7 @@ room_sources += files(
   'keys/record_fields.cc',
   'keys/scan_command.cc',
   'keys/shown_record.cc',
+  'keys/snapshot_lines.cc',
   'keys/transaction_text.cc',
   'keys/txn_command.cc',
   'keys/update_command.cc',

@@ -61,6 +61,34 @@ assert_keys() {
   assert_keys bob=1000 cy=10
 }
 
+@test "a part of a snapshot is not committed, whatever stands in for the rest" {
+  use_http 3
+  create_bank
+  kv-put cy 100
+  kv-get --snapshot --jsonl ann bob | jq -c '.value = "0"' >both
+  kv-get --snapshot --jsonl ann cy | jq -c '.value = "0"' >other
+  assert_exit 1 kv-get --snapshot --jsonl ann nobody
+  jq -c '.value = "0"' out >part.missing
+  head -n 1 both >part.cut
+  { cat part.cut && echo '{"key":"receipt","value":"1"}'; } >part.added
+  jq -c '., (.key = "receipt" | del(.context))' part.cut >part.derived
+  { cat part.cut && tail -n 1 other; } >part.mixed
+  local part
+  for part in part.*; do
+    assert_exit 2 kv-txn --jsonl <"$part"
+    assert_message 'only 1 of the 2 keys of a snapshot'
+    expect 400 "/v1/$KV_KEYSPACE/?txn" --data-binary "@$part"
+  done
+  assert_exit 2 txn '{"key":"ann","value":"0","snapshot":2}'
+  assert_keys ann=100 bob=100 cy=100
+
+  { tac both && kv-get --snapshot --jsonl cy && echo '{"key":"receipt","value":"1"}'; } | kv-txn --jsonl
+  kv-get --snapshot --jsonl ann bob | jq -c 'select(.key == "ann") | .value = "7" | del(.snapshot)' | kv-txn --jsonl
+  assert_keys ann=7 bob=0 cy=100 receipt=1
+  kv-put --jsonl --keyspace "$ap" <both
+  assert_equal "$(kv-scan --count --keyspace "$ap")" 2
+}
+
 @test "bad input is refused with its reason, and nothing is stored" {
   use_bank
   local input reason

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "libkv/base/hash.h"
 #include "libkv/cli/output.h"
 #include "libkv/cli/record_reader.h"
+#include "libkv/codec/context_codec.h"
 #include "libkv/command/bulk/window.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/file_tree.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/command/keys/snapshot_lines.h"
 #include "libkv/command/keys/txn_command.h"
 #include "libkv/command/session.h"
 #include "libkv/frontend/answers.h"
@@ -137,8 +140,10 @@ class Get {
     const auto put_out = [&](const std::string& key, const Record& record) {
       if (tree_ != nullptr) return tree_->write(key, record);
       const KeyspaceName origin = session_.origin();
-      return show(key, record, {options_.siblings, options_.meta, json ? &origin : nullptr},
-                  writer);
+      return show(
+          key, record,
+          {options_.siblings, options_.meta, json ? &origin : nullptr, false, snapshot_field_},
+          writer);
     };
     const auto take = [&](const std::string& key, const ClientReply& reply) {
       const auto& done = std::get<msg::GetDone>(reply);
@@ -193,7 +198,12 @@ class Get {
       return fail(ErrorKind::invalid, "the snapshot is over the limit of " +
                                           std::to_string(limits::transaction_keys_max) + " keys");
     KV_ASSIGN(std::vector<msg::KeyRecord> snapshot, read_snapshot(session_, keys));
+    SnapshotLine line{.count = snapshot.size()};
+    for (const msg::KeyRecord& row : snapshot)
+      line.name = hash64(context_to_text(row.record.context), hash64(row.key.view(), line.name));
     for (msg::KeyRecord& row : snapshot) {
+      snapshot_field_ = snapshot_text(line);
+      ++line.index;
       msg::GetDone done;
       done.answer = row.record.siblings.empty() ? Answer::not_found : Answer::ok;
       done.record = std::move(row.record);
@@ -234,6 +244,7 @@ class Get {
   const Messages& messages_;
   Output output_;
   std::optional<CausalContext> seen_;  ///< Of what was shown, or is not there.
+  std::string snapshot_field_;  ///< Of the key that is being shown; empty without --snapshot.
   ExitCode code_ = ExitCode::done;
 };
 

@@ -33,6 +33,7 @@ JsonLine more_members(const Sibling& sibling, const ShowOptions& options,
     members.null("expiry");  // At its source, a line with a context then stays without one.
   }
   if (options.meta) members.number("size", sibling.value.size());
+  if (!options.snapshot.empty()) members.text("snapshot", options.snapshot);
   return members;
 }
 

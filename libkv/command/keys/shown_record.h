@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "libkv/cli/record.h"
 #include "libkv/cli/record_writer.h"
@@ -18,6 +19,8 @@ struct ShowOptions {
   const KeyspaceName* origin = nullptr;  ///< JSON Lines: the causal context and its source, too.
   /// The keyspace has a time to live, so a line without an expiry would get one when it is stored.
   bool has_ttl = false;
+  std::string_view snapshot =
+      {};  ///< JSON Lines: this field, unless it is empty (snapshot_lines.h).
 };
 
 /// Writes the record's value, or its siblings where they were asked for. JSON Lines have the

@@ -11,6 +11,7 @@
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
+#include "libkv/command/keys/snapshot_lines.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/snapshot_change.h"
 
@@ -128,7 +129,8 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   return {};
 }
 
-Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& expiry) {
+Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& expiry,
+                                           SnapshotTally* snapshots) {
   KV_ASSIGN(ObjectMembers members,
             ObjectMembers::parse(
                 line, "give each object a line of its own, as jq -c and curl --data-binary do"));
@@ -139,6 +141,7 @@ Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& 
   KV_TRY(take_line_condition(members, &key));
   if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
   KV_TRY(take_line_change(members, &key));
+  if (const auto snapshot = members.take("snapshot")) KV_TRY(snapshots->add(*snapshot));
   // kv-get and kv-scan print these.
   for (const char* ignored : {"timestamp", "size", "source", "dot"}) members.take(ignored);
   KV_TRY(
@@ -155,6 +158,7 @@ Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
   TextSource decoded(source);
   KV_ASSIGN(const std::string text, read_all(decoded, kTransactionTextMax));
   std::vector<msg::TxnKey> keys;
+  SnapshotTally snapshots;
   size_t number = 0;
   for (BytesView rest = text; !rest.empty();) {
     BytesView line = rest.substr(0, rest.find('\n'));
@@ -165,10 +169,11 @@ Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
     if (keys.size() == limits::transaction_keys_max)
       return fail(ErrorKind::invalid, place + "the transaction is over the limit of " +
                                           std::to_string(keys.size()) + " keys");
-    Result<msg::TxnKey> key = parse_transaction_line(line, expiry);
+    Result<msg::TxnKey> key = parse_transaction_line(line, expiry, &snapshots);
     if (!key) return fail(ErrorKind::invalid, place + key.error().what);
     keys.push_back(std::move(*key));
   }
+  KV_TRY(snapshots.check_complete());
   return keys;
 }
 

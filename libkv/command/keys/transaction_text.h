@@ -16,7 +16,8 @@ namespace kv {
 inline constexpr size_t kTransactionTextMax = 7 * limits::transaction_bytes_max;
 
 /// Reads one key from each line. `expiry` is for the values that have none of their own. An unknown
-/// member is an error, because it may be a misspelt condition. Errors: invalid, with the line; io.
+/// member is an error, because it may be a misspelt condition, and so is a part of a snapshot
+/// (snapshot_lines.h). Errors: invalid, with the line if one is at fault; io.
 Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
                                                         const ExpiryOptions& expiry);
 
