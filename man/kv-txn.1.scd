@@ -24,10 +24,13 @@ in the background, to count them and to find the locks of unfinished transaction
 # FILTERS
 
 With *--with*, _CMD_ reads a snapshot of the keys as one JSON object of strings, with null for a missing key. Keys and values must be UTF-8. It
-prints an object with the same keys: a string is stored as text, null deletes, and anything else is stored as compact JSON.
+prints an object with the same keys: a string is stored as text, null deletes, and anything else is stored as compact JSON. If any stage of
+its pipeline fails, nothing is stored (FILTERS in *kv-update*(1)).
 
-An unchanged key is not written. A changed one keeps its expiry, or lack of one, but a keyspace's time to live restarts for a new
-or expiring value.
+A changed key keeps its expiry, or lack of one, but a keyspace's time to live restarts for a new or expiring value.
+
+An unchanged key is written only if *--ttl* or *--no-expiry* moves its expiry later, so that keys which belong together expire
+together. Its expiry is never shortened, and a permanent key never gets one, because _CMD_ may only have read that key.
 
 No key is locked while _CMD_ runs. After a conflict, *kv-txn* starts again until *--timeout*, unless _CMD_ changed nothing.
 
@@ -74,7 +77,8 @@ unless its last input fails, so use *jq -s*.
 	Read *LINES* from stdin.
 
 *--ttl* _DURATION_
-	Expire stored values after this time, unless a line has _ttl_, or a time as its _expiry_.
+	Expire stored values after this time, unless a line has _ttl_, or a time as its _expiry_. A line without a _value_
+	changes no expiry. For keys that _CMD_ leaves unchanged, see *FILTERS*.
 
 *--no-expiry*
 	Never expire stored values, whatever the keyspace or lines say.

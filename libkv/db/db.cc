@@ -102,13 +102,14 @@ Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& sna
   Db::Values values;
   for (const msg::KeyRecord& row : snapshot) values.emplace(row.key.view(), only_value(row.record));
   KV_TRY(change(values));
+  const WallTime now = SystemClock().wall();
   std::vector<msg::TxnKey> edits;
   for (const msg::KeyRecord& row : snapshot) {
     const auto entry = values.extract(std::string(row.key.view()));
     if (!entry)
       return fail(ErrorKind::invalid,
                   printable(row.key.view()) + ": was erased: assign std::nullopt to delete a key");
-    edits.push_back(change_of_snapshot(row, std::move(entry.mapped()), expiry));
+    edits.push_back(change_of_snapshot(row, std::move(entry.mapped()), expiry, now));
   }
   if (values.empty()) return edits;
   return fail(ErrorKind::invalid, printable(values.begin()->first) +

@@ -167,7 +167,7 @@ class Db {
   ///
   /// `change` deletes a key by assigning std::nullopt, and must not add or erase entries. As in
   /// update(), it runs again if any of the keys changes first, and may return an error. A value
-  /// that stays the same is not written, and keeps its expiry.
+  /// that stays the same is written only if it expires, and `ttl` moves that expiry later.
   [[nodiscard]] Status transact(const std::vector<std::string>& keys,
                                 const std::function<Status(Values&)>& change, Ttl ttl = {}) const;
 

@@ -1,6 +1,7 @@
 // Writes to linearizable keys that take effect only if the key is still as it was read. Pure.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,15 +19,27 @@ void require_unchanged(const Record& read, Write* write) {
   if (!read.siblings.empty()) write->version = version_in(read.context).value_or(Version());
 }
 
+/// Returns true if the options would make the stored value expire later than it does.
+inline bool extends_expiry(const ExpiryOptions& options, const Sibling& stored, WallTime now) {
+  if (!stored.expiry || !options.is_set()) return false;
+  // The value's timestamp is in the cluster's past, even if `now` comes from a slow clock.
+  return options.never ||
+         *stored.expiry <= std::max(now, stored.timestamp) +
+                               std::chrono::ceil<std::chrono::microseconds>(*options.ttl);
+}
+
 /// Returns the part of a transaction that gives the key `value`, or deletes it if there is none.
-/// If the value stays the same, the key is only checked.
+/// If the value stays the same, the key may be one that the caller only reads. So it is written
+/// only to move its expiry later, and otherwise checked. `now` estimates the cluster's time, and
+/// matters only with a ttl.
 inline msg::TxnKey change_of_snapshot(const msg::KeyRecord& read, std::optional<std::string> value,
-                                      const ExpiryOptions& expiry) {
+                                      const ExpiryOptions& expiry, WallTime now) {
   const bool exists = !read.record.siblings.empty();
   msg::TxnKey key{.key = read.key, .action = msg::TxnAction::check};
   require_unchanged(read.record, &key);
   if (exists && !value) key.action = msg::TxnAction::remove;
-  if (value && (!exists || *value != read.record.siblings[0].value.view())) {
+  if (value && (!exists || *value != read.record.siblings[0].value.view() ||
+                extends_expiry(expiry, read.record.siblings[0], now))) {
     key.action = msg::TxnAction::put;
     key.value = SharedBytes(std::move(*value));
     set_expiry_of_edit(expiry, read.record, Renewal::by_keyspace, &key);

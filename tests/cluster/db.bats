@@ -191,6 +191,16 @@ expiries() {
   assert_equal "$(db add n 1)" 1
 }
 
+@test "the ttl of transact moves the expiry of an unchanged key later, and never earlier" {
+  use_shared_cluster
+  use_cp_keyspace
+  printf '{"key":"%s","value":"1","expiry":"%s"}\n' sooner "$(date -ud '1 hour' +%FT%TZ)" later 2099-01-01T00:00:00Z |
+    kv-put --jsonl
+  db transfer a b sooner later ttl=$((1000 * 86400 * 1000))
+  kv-get --meta sooner later |
+    jq -se --arg limit "$(date -ud '999 days' +%F)" '.[0].expiry > $limit and .[1].expiry > "2099"'
+}
+
 @test "transact stores all edits or none, and retries if a key that it only read has changed" {
   use_shared_cluster
   use_cp_keyspace

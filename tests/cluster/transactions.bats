@@ -89,6 +89,22 @@ assert_keys() {
   assert_equal "$(kv-scan --count --keyspace "$ap")" 2
 }
 
+@test "--ttl and --no-expiry move the expiry of an unchanged key later, and never earlier" {
+  use_bank
+  kv-put --ttl 1h sooner 1 && kv-put --ttl 3000d later 1
+  kv-get --meta ann later >before
+  kv-get --meta sooner >unrenewed
+  printf '%s\n' '{"key":"sooner"}' | kv-txn --jsonl --ttl 1000d
+  printf '%s\n' '{"key":"sooner","if_value":"1"}' '{"key":"bob","value":"1"}' | kv-txn --jsonl --ttl 1000d
+  kv-get --meta sooner | diff - unrenewed
+  kv-txn ann sooner later missing --ttl 1000d --with cat
+  kv-get --meta sooner | jq -e --arg limit "$(date -ud '999 days' +%F)" '.expiry > $limit'
+  kv-get --meta ann later | diff - before
+  kv-txn later --no-expiry --with cat
+  kv-get --meta later | jq -e '.expiry == null'
+  assert_keys ann=100 bob=1 later=1 sooner=1
+}
+
 @test "bad input is refused with its reason, and nothing is stored" {
   use_bank
   local input reason

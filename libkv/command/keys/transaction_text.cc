@@ -225,7 +225,8 @@ Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot
 }
 
 Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,
-                                                   BytesView object, const ExpiryOptions& expiry) {
+                                                   BytesView object, const ExpiryOptions& expiry,
+                                                   WallTime now) {
   KV_ASSIGN(ObjectMembers members,
             ObjectMembers::parse(
                 object, object.empty() ? "it is empty"
@@ -235,7 +236,7 @@ Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRec
     const std::string name(row.key.view());
     if (!members.has(name))
       return ObjectMembers::refusal(name, "is missing: print every key, with null to delete it");
-    keys.push_back(change_of_snapshot(row, members.take(name), expiry));
+    keys.push_back(change_of_snapshot(row, members.take(name), expiry, now));
   }
   KV_TRY(members.check_all_taken("is not one of the transaction's keys: name it as an argument"));
   return keys;

@@ -32,8 +32,10 @@ Error error_of_transaction(const msg::PutDone& done);
 /// Returns the records as one object. Errors: invalid (a key or value is not UTF-8).
 Result<std::string> values_as_object(const std::vector<msg::KeyRecord>& snapshot);
 /// Returns the transaction that turns the snapshot into `object`, on condition that none of its
-/// keys has changed. Errors: invalid (it is not an object with exactly the snapshot's keys).
+/// keys has changed. `now` is as for change_of_snapshot(). Errors: invalid (it is not an object
+/// with exactly the snapshot's keys).
 Result<std::vector<msg::TxnKey>> changes_to_object(const std::vector<msg::KeyRecord>& snapshot,
-                                                   BytesView object, const ExpiryOptions& expiry);
+                                                   BytesView object, const ExpiryOptions& expiry,
+                                                   WallTime now);
 
 }  // namespace kv

@@ -37,7 +37,9 @@ Result<std::string> transact_by_filter(Session& session, const TxnOptions& optio
     KV_ASSIGN(const std::string before, values_as_object(snapshot));
     KV_ASSIGN(const std::string after,
               run_filter({options.with.value_or(""), {}, kTransactionTextMax}, before));
-    auto changes = changes_to_object(snapshot, after, options.expiry);
+    // Asking for the cluster's time costs a request, and only --ttl needs it.
+    const WallTime now = options.expiry.ttl ? session.cluster_time() : WallTime();
+    auto changes = changes_to_object(snapshot, after, options.expiry, now);
     if (!changes)
       return fail(ErrorKind::invalid,
                   "the filter's output: " + changes.error().what + "; nothing was stored");
