@@ -86,8 +86,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 
 # EXIT STATUS
 
-; include exit-order
-Keys that did not fail are deleted.
+The codes are those of *kv*(7). Keys that did not fail are deleted. The codes also cover these cases:
 
 *0*
 	The delete is on the disks of W replicas, or the key did not exist.
@@ -95,26 +94,11 @@ Keys that did not fail are deleted.
 *1*
 	You declined, and nothing was deleted.
 
-*2*
-	The usage, a setting, the keyspace or the input is invalid, or a limit is exceeded.
-
 *3*
-	Unavailable: the key was not deleted, or *--prefix* may have missed keys. Retrying is safe.
-
-*4*
-	The key may have been deleted. Read it before retrying.
+	A key was not deleted, or *--prefix* may have missed keys. Retrying is safe.
 
 *5*
-	The condition failed, and the key is unchanged.
-
-; include exit-corrupt
-	The key was not deleted.
-
-; include exit-denied
-; include exit-read-only
-
-*8*
-	A file operation failed.
+	A condition failed, and that key is unchanged.
 
 # ENVIRONMENT
 

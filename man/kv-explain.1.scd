@@ -56,13 +56,7 @@ to *committed*.
 
 # EXIT STATUS
 
-*0*
-	The key was explained, whether it exists or not.
-
-*2*
-	Bad usage or settings, an empty or too long key, or no such keyspace.
-
-The other codes are as in *kv*(7).
+The codes are those of *kv*(7). *kv-explain* exits 0 whether the key exists or not.
 
 # EXAMPLES
 

@@ -83,30 +83,19 @@ With *-0*, every string on stdin is a key, so give *kv-scan* the option *--keys*
 
 # EXIT STATUS
 
-; include exit-order
-
-*0*
-	All keys were found.
+The codes are those of *kv*(7). They also cover these cases:
 
 *1*
-	A key does not exist.
+	At least one key does not exist.
 
 *2*
-	The usage, a setting, the keyspace or a key is invalid, a limit is exceeded, or the format cannot represent a value.
+	The format cannot represent a value, or *--to* has refused a key.
 
 *3*
-	Unavailable: no coordinator, or too few replicas, answered in time. Or the value may have expired, and the time is disputed
-	(*kv-consistency*(7)).
+	Too few replicas answered in time. Or the value may have expired, and the time is disputed (*kv-consistency*(7)).
 
 *5*
 	A key has siblings, and *--siblings* was not given.
-
-; include exit-corrupt
-
-; include exit-denied
-
-*8*
-	An operation on stdout or a file failed.
 
 # ENVIRONMENT
 

@@ -60,27 +60,16 @@ The result gets the siblings' latest expiry, or none if any sibling has none.
 
 # EXIT STATUS
 
+The codes are those of *kv*(7). Retrying is safe after 3 and after 4. The codes also cover these cases:
+
 *0*
 	The key has one value.
 
-*1*
-	The key does not exist.
-
 *2*
-	The usage, a setting or the keyspace is invalid, or the output is empty or too large.
-
-*3*
-	Unavailable: the last merge was not stored. Retry.
-
-*4*
-	The result may have been stored. Retrying is safe.
+	The output of _CMD_ is empty or too large.
 
 *5*
 	The key still has siblings after ten merges.
-
-; include exit-corrupt
-
-; include exit-denied
 
 *8*
 	_CMD_ or a file operation failed. That merge was not stored.

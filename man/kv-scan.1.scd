@@ -134,13 +134,10 @@ something that they need is marked.
 
 # EXIT STATUS
 
-; include exit-order
-
-*0*
-	All records were printed.
+The codes are those of *kv*(7). They also cover these cases:
 
 *2*
-	The usage, a setting or the keyspace is invalid, or the format cannot represent a record.
+	The format cannot represent a record.
 
 *3*
 	Keys may be missing or old: too few complete replicas answered in time, or the keyspace was emptied or recreated. A scan also
@@ -148,13 +145,6 @@ something that they need is marked.
 
 *5*
 	A key has siblings, and *--siblings* was not given.
-
-; include exit-corrupt
-
-; include exit-denied
-
-*8*
-	stdout could not be written.
 
 # ENVIRONMENT
 

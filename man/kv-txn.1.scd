@@ -18,8 +18,7 @@ changes (*kv-consistency*(7)).
 $ kv-txn ann bob --with 'jq ".ann |= tonumber - 5 | .bob |= tonumber + 5"'
 ```
 
-Every cp keyspace has transactions, and they add no cost to its gets and puts. After each start, a kv-node reads its cp records once
-in the background, to count them and to find the locks of unfinished transactions.
+Every cp keyspace has transactions, and they add no cost to its gets and puts.
 
 # FILTERS
 
@@ -98,13 +97,10 @@ unless its last input fails, so use *jq -s*.
 
 # EXIT STATUS
 
-After 2, 3 or 5, nothing was stored.
-
-*0*
-	All changes were stored.
+The codes are those of *kv*(7). After 2, 3 or 5, nothing was stored. The codes also cover these cases:
 
 *2*
-	The usage, a setting, the keyspace, a line or the filter's output is invalid, a key is repeated, or a limit is exceeded.
+	A line or the filter's output is invalid, a key is repeated, a line of a snapshot is missing, or a limit is exceeded.
 
 *3*
 	Too few replicas could be reached, or a key stayed locked.
@@ -114,9 +110,6 @@ After 2, 3 or 5, nothing was stored.
 
 *5*
 	A condition failed, or other clients kept changing the keys.
-
-; include exit-denied
-; include exit-read-only
 
 *8*
 	_CMD_ or reading stdin failed, and nothing was stored; or printing failed after the transaction took effect.

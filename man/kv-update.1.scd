@@ -71,30 +71,19 @@ Two ordinary commands can fail a pipeline. *head* stops reading early, which can
 
 # EXIT STATUS
 
-After 1, 2, 3 or 5, nothing was stored.
-
-*0*
-	The update succeeded.
+The codes are those of *kv*(7). After 1, 2, 3 or 5, nothing was stored. The codes also cover these cases:
 
 *1*
 	The key is missing, and you gave *--if-present*, changed only the expiry, or _CMD_ printed nothing without *--allow-empty*.
 
 *2*
-	The usage, a setting or the keyspace is invalid, the result is too large or unexpectedly empty, or *--add* found no number.
-
-*3*
-	Too few replicas could be reached.
+	The result is too large or unexpectedly empty, or *--add* found no number.
 
 *4*
 	The value may have been stored. Read it first, because a retry may apply the update twice.
 
 *5*
 	Other clients kept changing the key, or it has siblings (*kv-merge*(1)).
-
-; include exit-corrupt
-
-; include exit-denied
-; include exit-read-only
 
 *8*
 	_CMD_ failed, and nothing was stored; or *--print* failed after the value was stored.

@@ -102,16 +102,16 @@ see. It retries them every 30 seconds, which delays changes by up to five second
 
 # EXIT STATUS
 
+The codes are those of *kv*(7). They also cover these cases:
+
 *0*
 	With *--once*: a change was seen.
 
 *2*
-	The usage, a setting or the keyspace is invalid, the keyspace was dropped, or there are too many keys.
+	The keyspace was dropped, or there are too many keys.
 
 *3*
 	The watch could not begin: the cluster is unavailable, or the coordinator is full.
-
-; include exit-denied
 
 *8*
 	stdout could not be written, or the command of *--once --exec* failed.
