@@ -51,7 +51,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 
 *--context* _FILE_
 	Delete only the values that *kv-get --context-to* _FILE_ read. Later ones remain. In a cp keyspace, this means
-	*--if-context*. An lww keyspace could not keep a later value, so it refuses every context, also that of a JSON line.
+	*--if-context*. An lww keyspace could not keep a later value, so it refuses a delete with a context, also that of a JSON line.
 
 *--if-present*, *--if-absent*, *--if-context* _FILE_
 	In a cp keyspace: succeed only if the key exists, is absent, or is unchanged since _FILE_ was saved.

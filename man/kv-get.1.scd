@@ -103,7 +103,7 @@ The codes are those of *kv*(7). They also cover these cases:
 
 # EXAMPLES
 
-Change a value without losing a concurrent write. An lww keyspace cannot promise that, so *kv-put* refuses the context there.
+Change a value without losing a concurrent write. This does not apply to an lww keyspace, where the later put always wins.
 
 ```
 $ kv-get --context-to ctx cart:7 >old &&

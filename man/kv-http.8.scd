@@ -102,7 +102,7 @@ A write replaces the key's value unconditionally, unless it has one of the follo
 
 *Kv-Context:* _CONTEXT_
 	In an ap keyspace, the write replaces exactly the values of the response with this context, and a newer value stays as a
-	sibling. In a cp keyspace, it gets 412 if the key has changed since. An lww keyspace could not keep a newer value, and answers 400.
+	sibling. In a cp keyspace, it gets 412 if the key has changed since. In an lww keyspace, a PUT replaces even a newer value, and a DELETE gets 400.
 
 *?sibling*
 	In an ap keyspace, PUT keeps the present values, and adds a sibling.

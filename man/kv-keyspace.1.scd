@@ -135,7 +135,7 @@ These are for *create* only, and their settings cannot be changed later:
 
 *--lww*
 	Keep only the write with the latest timestamp, in the cluster's time. One of two concurrent writes is then lost, although both
-	were acknowledged. A context could not protect a later write, so a put or delete with one is refused.
+	were acknowledged. A context cannot protect a later write, so a delete with one is refused.
 
 *--group-by* _SEPARATOR_
 	The separator of *KEY GROUPS*, which has 1 to 8 bytes of UTF-8.

@@ -299,7 +299,7 @@ arrival of the client's request; _answered_ is 0 if a member did not respond.
 ## Puts and gets
 
 *ClientPut* stores _value_, or deletes the key if _tombstone_ is true and _value_ is empty. Deleting a missing key is _ok_. Only
-coordinators set _handed\_on_. _mode_ selects the siblings to replace (2 is _invalid_ in cp keyspaces, and 1 and 2 in lww keyspaces):
+coordinators set _handed\_on_. _mode_ selects the siblings to replace (2 is _invalid_ in cp and lww keyspaces, and so is 1 for a delete in an lww keyspace):
 
 - 0: those at the minting replica, and older ones elsewhere. A delete replaces all that the replicas report. _context_ is empty.
 - 1: exactly those covered by _context_, which comes from an earlier get or successful put.

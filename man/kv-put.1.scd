@@ -53,7 +53,7 @@ ahead and sends each partition's records together, so records of different keys 
 
 *--context* _FILE_
 	Replace only the values that *kv-get --context-to* _FILE_ read. Later ones remain as siblings. In a cp keyspace, this means
-	*--if-context*. An lww keyspace refuses a context.
+	*--if-context*. In an lww keyspace, the later put wins anyway, and the context only makes this one newer than the value that was read.
 
 *--context-to* _FILE_
 	Save a single put's new context in _FILE_, which may be a pipe. A failed put leaves it unchanged.

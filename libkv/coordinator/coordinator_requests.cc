@@ -179,10 +179,11 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
   if (request.mode == PutMode::sibling && keyspace.last_write_wins)
     return no("keyspace " + request.keyspace +
               " is lww, so a sibling would replace the key's value: merge the values first");
-  // The write would get a new timestamp, and so replace a later value that its writer never saw.
-  if (request.mode == PutMode::over_context && keyspace.last_write_wins)
+  // The tombstone would get a new timestamp, and so remove a value that its writer never saw. For a
+  // put, that is the rule of the keyspace, and the context only makes it newer than what was read.
+  if (request.tombstone && request.mode == PutMode::over_context && keyspace.last_write_wins)
     return no("keyspace " + request.keyspace +
-              " is lww, where a context cannot protect a later write: remove the context to write "
+              " is lww, where a delete cannot spare a later write: remove the context to delete "
               "regardless, or use a keyspace without --lww");
   if (request.condition != ConditionKind::none)
     return no("keyspace " + request.keyspace +

@@ -76,19 +76,23 @@ assert_contexts_honoured() {
   KV_KEYSPACE=$cp assert_contexts_honoured "${WRITERS[@]}" txn
 }
 
-@test "an lww keyspace refuses a context, and takes the same line without it" {
+@test "an lww keyspace refuses a delete with a context, and lets the later put win" {
   use_http 3
   export KV_KEYSPACE=$ap-lww
   kv-keyspace create "$KV_KEYSPACE" --lww
   assert_exit 1 kv-get --context-to missing k
   kv-put k first && line_from scan >line && kv-put k later
-  assert_exit 2 kv-put --context missing k stale
+  assert_exit 2 kv-del --context missing k
   assert_message 'is lww'
   local writer
-  for writer in "${WRITERS[@]}"; do
+  for writer in del del-line http-del; do
     if write_with "$writer"; then fail "$writer has taken the context"; fi
   done
   assert_equal "$(kv-get k)" later
+  for writer in put put-line http-put; do
+    kv-put k later && write_with "$writer"
+    [[ $(kv-get k) != later ]] || fail "$writer has not replaced the value"
+  done
   jq -c '.key = "copy"' line | kv-put --jsonl
   jq -c 'del(.context)' line | kv-del --jsonl
   assert_equal "$(kv-scan)" $'copy\tfirst'

@@ -141,12 +141,15 @@ void SimClient::begin_put(const SimKeyspace& keyspace, unsigned number, Instant 
   const auto context = contexts_.find(key_);
   if (random_.chance(options_.siblings) && !keyspace.last_write_wins) {
     put.mode = PutMode::sibling;
-  } else if (context != contexts_.end() && random_.chance(options_.contexts) &&
-             !keyspace.last_write_wins) {
+  } else if (context != contexts_.end() && random_.chance(options_.contexts)) {
     put.mode = PutMode::over_context;
     put.context = context->second;
   }
   put.tombstone = number % 2 == 0 && random_.chance(options_.deletes);
+  if (put.tombstone && keyspace.last_write_wins) {
+    put.mode = PutMode::over_what_is_there;
+    put.context = {};
+  }
   if (!put.tombstone) {
     std::string value =
         key_ + "=" + std::to_string(put.put.client) + "/" + std::to_string(put.put.number) + ":";

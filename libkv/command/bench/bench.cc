@@ -84,8 +84,7 @@ class Bencher {
     for (const size_t who : std::exchange(lost_races_, {})) begin_step(who);
     for (auto& [who, keys] : std::exchange(swaps_, {})) transact(who, std::move(keys));
     for (auto& [who, context] : std::exchange(modified_, {}))
-      put(who, context ? PutMode::over_context : PutMode::over_what_is_there,
-          context.value_or(CausalContext()));
+      put(who, PutMode::over_context, std::move(context));
   }
 
   /// Lets idle clients begin what is due; returns how long until there may be more to begin.
@@ -152,9 +151,7 @@ class Bencher {
       auto& got = std::get<msg::GetDone>(reply);
       if (got.answer != Answer::ok || begun_[who].step.verb == BenchVerb::read)
         return finish(who, got.answer, got.detail);
-      const bool takes_context = got.record.kind != RecordKind::last_write_wins;
-      modified_.emplace_back(
-          who, takes_context ? std::optional(std::move(got.record.context)) : std::nullopt);
+      modified_.push_back({who, std::move(got.record.context)});
     });
   }
 
@@ -258,8 +255,7 @@ class Bencher {
   StepChooser chooser_;
   std::vector<Begun> begun_;  // By logical client.
   std::deque<size_t> idle_;   // They take turns, so that a low rate uses every connection, too.
-  // Read, to be written back. An lww keyspace takes no context.
-  std::vector<std::pair<size_t, std::optional<CausalContext>>> modified_;
+  std::vector<std::pair<size_t, CausalContext>> modified_;          // Read, to be written back.
   std::vector<std::pair<size_t, std::vector<msg::TxnKey>>> swaps_;  // The same for pairs.
   std::vector<size_t> lost_races_;                                  // They begin anew.
   bool over_ = false;
