@@ -9,7 +9,8 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-del",
       .summary = "Delete keys",
-      .arguments = {{"KEY", "a key; - reads keys from stdin, one per line", &options.keys}},
+      .arguments = {{"KEY", "a key; - reads keys from stdin, one per line", &options.keys, 0,
+                     "to delete that key, use: echo - | kv-del -"}},
       .options =
           {
               {"-0,--null", "", "read keys that end in NUL from stdin; this needs --keys",

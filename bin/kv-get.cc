@@ -11,7 +11,8 @@ int main(int argc, char** argv) {
   kv::Program program{
       .name = "kv-get",
       .summary = "Print the value of a key",
-      .arguments = {{"KEY", "the key; - reads keys from stdin", &options.keys, 1}},
+      .arguments = {{"KEY", "the key; - reads keys from stdin", &options.keys, 1,
+                     "to get that key, use: echo - | kv-get -"}},
       .options =
           {
               {"--siblings", "", "print all siblings, as JSON Lines with value and dot",

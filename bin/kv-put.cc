@@ -10,7 +10,8 @@ int main(int argc, char** argv) {
       .name = "kv-put",
       .summary = "Store a value under a key, or a stream of records",
       .arguments = {{"KEY", "the key", &options.key},
-                    {"VALUE", "the value; if it is omitted or is -, stdin is read", &options.value},
+                    {"VALUE", "the value; if it is omitted or is -, stdin is read", &options.value,
+                     0, "to store any text, a dash included, use --value TEXT"},
                     {"PATH", "with --files: a file or directory to store", &options.more}},
       .options =
           {
@@ -90,8 +91,9 @@ int main(int argc, char** argv) {
                    {"kv-scan --jsonl >all && KV_ENDPOINT=… kv-put --jsonl <all",
                     "copy a keyspace elsewhere"}},
       .notes =
-          "Exit: 0 stored, 2 bad input, 3 unavailable (nothing was stored), 4 unknown (it may\n"
-          "have been stored), 5 the condition is not met, 8 a local failure.",
+          "Exit: 0 stored, 2 bad input, 3 unavailable (not stored), 4 unknown (it may have been\n"
+          "stored), 5 the condition is not met, 8 a local failure. In a stream, the code\n"
+          "describes the failed records, and the others are stored.",
   };
   kv::add_condition_options(program, options.condition);
   kv::add_client_options(program, flags);

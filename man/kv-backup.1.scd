@@ -94,7 +94,7 @@ The commands exit 2, and you must name one backup, in these cases:
 	once. It spares the last complete backup, and any that newer ones link to. Incremental backups need space for two full ones and
 	their changes, or three if transactions run.
 
-*--keyspace* _NAME_
+*-k*, *--keyspace* _NAME_
 	Save only this keyspace; may be repeated. *KV_KEYSPACE* and kv.toml do not limit a backup.
 
 *--exclude* _NAME_

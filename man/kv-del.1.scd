@@ -30,7 +30,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 	Count the keys that begin with a nonempty _P_, ask for confirmation, and delete them in bounded memory. This is not atomic:
 	keys written meanwhile may remain. After a failure, repeat the command.
 
-*--yes*
+*-y*, *--yes*
 	With *--prefix*: do not count or ask. This is required without a terminal.
 
 *--dry-run*
@@ -61,7 +61,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 ; include strict
 
 *--rejects* _FILE_
-	With stdin or *--prefix*: save failed keys as *kv-put*(1) does. *kv-del --jsonl* retries them.
+	With stdin or *--prefix*: save failed keys as *kv-records*(5) describes. *kv-del --jsonl* retries them.
 
 ; include resume
 

@@ -67,7 +67,7 @@ If the import ends early, the last line begins with "the import is incomplete". 
 *--database* _N_
 	The Redis database to copy. Default: 0.
 
-*--keyspace* _NAME_
+*-k*, *--keyspace* _NAME_
 	The keyspace to write to. Default: the one that _redis.databases_ in kv.toml names for database _N_, which is _redis_ for
 	database 0 if that is not set. *KV_KEYSPACE* and _client.keyspace_ do not apply.
 

@@ -195,7 +195,7 @@ The other options are:
 	With *create*, succeed if the keyspace exists with these settings, and otherwise name the differences. N, R, W and the placement
 	are compared only if they are given.
 
-*--yes*
+*-y*, *--yes*
 	With *alter*, *empty* and *drop*, do not ask for confirmation. If a confirmation is needed and there is no terminal,
 	the command exits 2.
 

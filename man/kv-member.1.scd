@@ -105,7 +105,7 @@ These two actions override a safety check, so they print the risk and ask first.
 
 # OPTIONS
 
-*--yes*
+*-y*, *--yes*
 	Do not ask for confirmation. This is required without a terminal.
 
 *--dry-run*

@@ -84,7 +84,7 @@ All of these but *--help* and *--version* are for *plan*.
 *--dry-run*
 	Print the plan, and write nothing.
 
-*--yes*
+*-y*, *--yes*
 	Do not ask. This is required without a terminal.
 
 *--json*

@@ -36,7 +36,7 @@ If a member is down, it frees what can be freed (*kv-consistency*(7), *Purges*),
 *--partition* _P_
 	Compare only this partition. *kv-explain*(1) shows the partition of a key.
 
-*--keyspace* _NAME_
+*-k*, *--keyspace* _NAME_
 	Compare only the partitions of this keyspace.
 
 *--verify*

@@ -100,7 +100,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 *--dry-run*
 	With *--from*: verify, and only print the plan or the counts.
 
-*--yes*
+*-y*, *--yes*
 	Do not ask. Without a terminal, a restore that would ask needs this.
 
 *--restore-settings*

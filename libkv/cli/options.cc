@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 
 #include <CLI/CLI.hpp>
 #include <fcntl.h>
@@ -19,22 +20,19 @@ namespace {
 // CLI11 gives no meaning to.
 constexpr char kMark = '=';
 
+// Takes the place of that mark after `--`.
+constexpr char kMarkAfterEnd = '@';
+
+bool is_marked(const std::string& word) {
+  return word.starts_with(kMark) || word.starts_with(kMarkAfterEnd);
+}
+
 std::string unmarked(const std::string& word) {
-  return !word.empty() && word.front() == kMark ? word.substr(1) : word;
+  return is_marked(word) ? word.substr(1) : word;
 }
 
 bool is_flag(const Option& option) {
   return std::holds_alternative<bool*>(option.target);
-}
-
-std::vector<std::string> spellings(const Option& option) {
-  std::vector<std::string> names;
-  for (size_t begin = 0; begin <= option.names.size();) {
-    const size_t end = std::min(option.names.find(',', begin), option.names.size());
-    names.push_back(option.names.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return names;
 }
 
 std::string shown_name(const Option& option) {
@@ -59,7 +57,7 @@ Result<std::vector<std::string>> guard(const Program& program,
   for (const std::string& word : words) {
     const size_t equals = word.find('=');
     if (ended || value_is_next || word.size() < 2 || word.front() != '-') {
-      guarded.push_back(kMark + word);
+      guarded.push_back((ended ? kMarkAfterEnd : kMark) + word);
       value_is_next = false;
     } else if (word == "--") {
       ended = true;
@@ -76,6 +74,9 @@ Result<std::vector<std::string>> guard(const Program& program,
       guarded.push_back(word);
       const Option* option = find_option(program, word);
       value_is_next = option != nullptr && !is_flag(*option);
+      // CLI11 would take the rest of `-keyspace` for the value of -k.
+      if (option == nullptr && word[1] != '-' && word != "-h")
+        return fail(ErrorKind::invalid, "unknown option " + printable(word));
     }
   }
   return guarded;
@@ -123,22 +124,34 @@ Status store_option(const Option& option, const std::vector<std::string>& values
 }
 
 struct ArgumentCursor {
-  const std::vector<std::string>& words;
+  const std::vector<std::string>& words;  // With their marks.
   size_t next = 0;
 
   bool at_end() const { return next == words.size(); }
   Status missing(const Argument& argument) const {
     return fail(ErrorKind::invalid, "missing " + argument.name);
   }
+  // A script puts `--` before data, which must not make the command consume the script's input.
+  Result<std::string> take(const Argument& argument) {
+    const std::string& word = words[next++];
+    if (argument.dash_hint.empty() || word != std::string{kMarkAfterEnd, '-'})
+      return unmarked(word);
+    return fail(ErrorKind::invalid, "after --, a lone dash may mean stdin or the " + argument.name +
+                                        " '-': to read stdin, put the dash before any --; " +
+                                        argument.dash_hint);
+  }
   Status fill(const Argument& argument) {
     if (auto* one = std::get_if<std::string*>(&argument.target)) {
       if (at_end()) return missing(argument);
-      **one = words[next++];
+      KV_ASSIGN(**one, take(argument));
     } else if (auto* maybe = std::get_if<std::optional<std::string>*>(&argument.target)) {
-      if (!at_end()) **maybe = words[next++];
+      if (at_end()) return {};
+      KV_ASSIGN(**maybe, take(argument));
     } else {
       auto& all = *std::get<std::vector<std::string>*>(argument.target);
-      while (!at_end()) all.push_back(words[next++]);
+      while (!at_end()) {
+        KV_ASSIGN(all.emplace_back(), take(argument));
+      }
       if (all.size() < argument.count_min) return missing(argument);
     }
     return {};
@@ -150,7 +163,7 @@ Status store_arguments(const Program& program, const std::vector<std::string>& w
   for (const Argument& argument : program.arguments) KV_TRY(cursor.fill(argument));
   if (!cursor.at_end()) {
     return fail(ErrorKind::invalid,
-                "unexpected argument '" + printable(words[cursor.next]) + "'" +
+                "unexpected argument '" + printable(unmarked(words[cursor.next])) + "'" +
                     (program.stray_hint.empty() ? "" : "; " + program.stray_hint));
   }
   return {};
@@ -179,25 +192,23 @@ class Parser {
     } catch (const CLI::Error& error) {
       return fail(ErrorKind::invalid, error.what());
     }
-    return check_marks();
+    return {};
   }
 
   bool help() const { return help_; }
   bool version() const { return version_; }
   const std::vector<std::string>& values(size_t i) const { return values_[i]; }
-  std::vector<std::string> arguments() const {
-    std::vector<std::string> words;
-    for (const auto& word : arguments_) words.push_back(unmarked(word));
-    return words;
-  }
+  const std::vector<std::string>& arguments() const { return arguments_; }
 
  private:
   void add(const Option& option, std::vector<std::string>& values) {
+    const auto names =
+        spellings(option) | std::views::join_with(',') | std::ranges::to<std::string>();
     if (is_flag(option)) {
-      app_.add_flag_callback(option.names, [&values] { values.emplace_back(); });
+      app_.add_flag_callback(names, [&values] { values.emplace_back(); });
       return;
     }
-    app_.add_option(option.names,
+    app_.add_option(names,
                     [&values](const CLI::results_t& results) {
                       for (const auto& word : results) values.push_back(unmarked(word));
                       return true;
@@ -205,16 +216,6 @@ class Parser {
         ->expected(1)
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  }
-
-  // CLI11 takes what looks like a negative number for an argument. One that a person meant as such
-  // stood behind `--`, and bears a mark.
-  Status check_marks() const {
-    for (const auto& word : arguments_) {
-      if (!word.empty() && word.front() == kMark) continue;
-      return fail(ErrorKind::invalid, "unknown option " + printable(word));
-    }
-    return {};
   }
 
   Status unknown_option() const {

@@ -3,7 +3,8 @@
 // such as `[a,b]` into two and take the word after `--prefix=` for its value, so every word that is
 // not an option is guarded by a mark that is taken off again.
 //
-// Rules: options and arguments may be mixed; `--` ends the options; `-` is an argument; an
+// Rules: options and arguments may be mixed; `--` ends the options; `-` is an argument, which
+// is refused after `--` where it would mean stdin; each short option is a word of its own; an
 // option's value is the next word whatever it begins with, or follows `=`; an option that takes one
 // value and is given twice is an error.
 #pragma once

@@ -1,6 +1,7 @@
 #include "libkv/cli/program.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace kv {
 namespace {
@@ -19,7 +20,7 @@ std::string synopsis(const Argument& argument) {
 // `-0,--null` → `-0, --null`, with the value's name.
 std::string spelling(const Option& option) {
   std::string text;
-  for (char c : option.names) text += c == ',' ? std::string(", ") : std::string(1, c);
+  for (const std::string& name : spellings(option)) text += (text.empty() ? "" : ", ") + name;
   if (!option.value_name.empty()) text += " " + option.value_name;
   return text;
 }
@@ -35,6 +36,12 @@ std::string help_of(const Option& option) {
 }
 
 }  // namespace
+
+std::vector<std::string> spellings(const Option& option) {
+  if (option.names == "--keyspace") return {"-k", option.names};
+  if (option.names == "--yes") return {"-y", option.names};
+  return option.names | std::views::split(',') | std::ranges::to<std::vector<std::string>>();
+}
 
 void append_help_entry(const std::string& left, const std::string& right, std::string* out) {
   std::string line = "  " + left;

@@ -52,6 +52,8 @@ struct Argument {
   std::string help;
   ArgumentTarget target;
   size_t count_min = 0;  ///< For a vector: how many there must be.
+  /// Is set if `-` stands for stdin here, and says how to give a dash as data.
+  std::string dash_hint = {};
 };
 
 struct Example {
@@ -68,6 +70,9 @@ struct Program {
   std::string notes = {};       ///< Paragraphs after the options, if any.
   std::string stray_hint = {};  ///< Follows the message for an argument too many.
 };
+
+/// Returns the option's names, with the short one that it has in all commands, such as `-k`.
+std::vector<std::string> spellings(const Option& option);
 
 /// The text of `--help`.
 std::string help_text(const Program& program);

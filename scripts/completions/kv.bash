@@ -43,9 +43,9 @@ _kv_keyspaces() {
 # The first keys that begin with $1, as the shell wants them written. They are those of the keyspace
 # that the command line names.
 _kv_keys() {
-  local key keyspace=() pattern="[[:space:]]--keyspace[=[:space:]]+[\"']?([^\"'[:space:]]+)"
+  local key keyspace=() pattern="[[:space:]](-k|--keyspace)[=[:space:]]+[\"']?([^\"'[:space:]]+)"
   if [[ $COMP_LINE =~ $pattern ]]; then
-    keyspace=(--keyspace "${BASH_REMATCH[1]}")
+    keyspace=(--keyspace "${BASH_REMATCH[2]}")
   fi
   while IFS= read -r key; do
     printf '%q\n' "$key"
@@ -82,7 +82,7 @@ _kv() {
 
   if [[ -n $value ]]; then
     case $previous in
-      --keyspace) candidates=$(_kv_keyspaces) ;;
+      -k | --keyspace) candidates=$(_kv_keyspaces) ;;
       --prefix | --from | --to) [[ $value == DIR ]] || candidates=$(_kv_keys "$word") ;;
       *) candidates='' ;;
     esac

@@ -4,7 +4,7 @@
 
 function __kv_keys
     set --local line (commandline --current-process --tokenize | string join ' ')
-    set --local keyspace (string replace --regex --filter '.* --keyspace[= ](\S+).*' -- '--keyspace=$1' "$line")
+    set --local keyspace (string replace --regex --filter '.* (?:-k|--keyspace)[= ](\S+).*' -- '--keyspace=$1' "$line")
     kv-scan --keys --limit 100 --timeout 500ms $keyspace --prefix (commandline --current-token) 2>/dev/null
 end
 

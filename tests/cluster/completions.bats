@@ -50,6 +50,8 @@ make_keys() {
   assert_equal "$(complete_in_bash 'kv-get --keyspace c')" carts
   assert_equal "$(complete_in_bash 'kv-get --keyspace=c')" carts
   assert_equal "$(complete_in_bash 'kv-get --keyspace carts us')" user:77
+  assert_equal "$(complete_in_bash 'kv-get -k c')" carts
+  assert_equal "$(complete_in_bash 'kv-get -k carts us')" user:77
   assert_equal "$(complete_in_bash 'kv-scan --keyspace=carts --prefix us')" user:77
   assert_equal "$(complete_in_bash 'kv-restore ')" ''
   assert_equal "$(complete_in_bash 'kv-keyspace --timeout 2s ')" $'create\nalter\nempty\ndrop\nlist\nshow'
@@ -75,6 +77,7 @@ make_keys() {
   assert_equal "$(complete_in_fish 'kv-scan --prefix ca')" 'cart 7'
   assert_equal "$(complete_in_fish 'kv-get --keyspace c')" carts
   assert_equal "$(complete_in_fish 'kv-get --keyspace carts us')" user:77
+  assert_equal "$(complete_in_fish 'kv-get -k carts us')" user:77
   assert_equal "$(complete_in_fish 'kv-keyspace cr')" create
   assert_equal "$(complete_in_fish 'kv-keyspace drop c')" carts
 }
@@ -102,6 +105,8 @@ kv-get ca,cart\ 7
 kv-scan --prefix ca,cart\ 7
 kv-get --keyspace ca,carts
 kv-get --keyspace carts us,r:77
+kv-get -k ca,carts
+kv-get -k carts us,r:77
 kv-keyspace cr,create
 kv resto,restore
 kv get --sib,siblings

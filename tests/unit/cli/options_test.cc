@@ -112,7 +112,7 @@ RC_GTEST_PROP(Options, NoWordsCrashIt, (const Words& words)) {
 TEST(Options, ANegativeNumberIsNoArgumentButBehindDoubleDash) {
   for (const char* number : {"-5", "-1.5", "-.5", "-5x"})
     EXPECT_EQ(Fixture().error({"k", number}), std::string("unknown option ") + number);
-  EXPECT_EQ(Fixture().error({"-05"}), "unknown option -5");
+  EXPECT_EQ(Fixture().error({"-05"}), "unknown option -05");
   Fixture f;
   ASSERT_TRUE(f.parse({"--prefix", "-1", "--", "-5", "-0"}));
   EXPECT_EQ(f.prefix, "-1");
@@ -157,6 +157,35 @@ TEST(Options, HelpShowsEveryOptionAndExample) {
   EXPECT_NE(help.find("kv-try -0 k"), std::string::npos);
   EXPECT_NE(help.find("-0, --null"), std::string::npos);
   EXPECT_NE(help.find("-h, --help"), std::string::npos);
+}
+
+TEST(Options, ADashAfterTheEndOfOptionsIsRefusedOnlyWhereItMeansStdin) {
+  Fixture fixture;
+  Program program = fixture.program();
+  program.arguments[1].dash_hint = "use --prefix";
+  const auto refused = parse_words(program, {"--", "k", "a", "-"});
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().what.ends_with("put the dash before any --; use --prefix"));
+  fixture.rest.clear();
+  ASSERT_TRUE(parse_words(program, {"k", "-", "--", "@-", "=-", "--"}));
+  EXPECT_EQ(fixture.rest, (Words{"-", "@-", "=-", "--"}));
+  ASSERT_TRUE(parse_words(program, {"--", "-"}));
+  EXPECT_EQ(fixture.key, "-");
+}
+
+TEST(Options, KeyspaceAndYesHaveShortNames) {
+  std::string keyspace;
+  bool yes = false;
+  const Program program{
+      .name = "kv-try",
+      .summary = "try the parser",
+      .options = {{"--keyspace", "NAME", "", &keyspace}, {"--yes", "", "", &yes}}};
+  ASSERT_TRUE(parse_words(program, {"-y", "-k", "carts"}));
+  EXPECT_EQ(keyspace, "carts");
+  EXPECT_TRUE(yes);
+  EXPECT_EQ(parse_words(program, {"-keyspace"}).error().what, "unknown option -keyspace");
+  EXPECT_EQ(parse_words(program, {"-k", "a", "--keyspace", "b"}).error().what,
+            "--keyspace is given twice");
 }
 
 }  // namespace
