@@ -29,6 +29,11 @@ END
   assert_exit 0 kv cluster status
   assert_exit 2 kv gte
   assert_equal "$(<err)" "kv: there is no command 'gte'; kv lists the commands"
+  local pair
+  for pair in ls:scan set:put rm:del delete:del; do
+    assert_exit 2 kv "${pair%:*}" key
+    assert_message "use kv ${pair#*:}"
+  done
   assert_exit 2 kv ../kv-get
   assert_exit 2 kv '' get key
   assert_exit 2 kv repair
