@@ -23,6 +23,7 @@ load commands
   assert_equal "$(awk 'NR > 1 { print $1 }' out | paste -sd ' ')" 'default carts plain'
   assert_exit 0 kv-keyspace list --json
   assert_equal "$(field 1.name out)" '"carts"'
+  assert_equal "$(kv-keyspace create locks --kind cp | awk 'NR == 2 { print $6 }')" yes
   assert_exit 0 kv-keyspace show carts
   grep -qE '^carts +ap +2 ' out
   # Columns of their own, only where there is something in them.

@@ -307,6 +307,10 @@ auto flag_cell(const char* name) {
   return [name](const Report& keyspace) { return flag_at(keyspace, {name}) ? "yes" : "-"; };
 }
 
+bool counts_no_fallbacks(const Report& keyspace) {
+  return flag_at(keyspace, {"strict"}) || text_at(keyspace, {"kind"}) == "cp";
+}
+
 }  // namespace
 
 std::string keyspaces_text(const Report& keyspaces) {
@@ -315,7 +319,7 @@ std::string keyspaces_text(const Report& keyspaces) {
   for (const Report& keyspace : keyspaces.elements())
     rows.push_back({shown_at(keyspace, {"name"}), shown_at(keyspace, {"kind"}),
                     shown_at(keyspace, {"n"}), replicas_text(keyspace, "r"),
-                    replicas_text(keyspace, "w"), shown_at(keyspace, {"strict"}),
+                    replicas_text(keyspace, "w"), counts_no_fallbacks(keyspace) ? "yes" : "no",
                     shown_at(keyspace, {"created_epoch"})});
   // Further columns appear only if some keyspace has a value in them.
   const auto add_column = [&](const char* name, const auto& text_of) {
