@@ -21,6 +21,11 @@ In a command, the file of *--config* chooses the cluster: its _client.endpoint_ 
 _client.secret\_key_ overrides *KV_KEY_FILE*. This exception does not apply to *KV_CONFIG*, nor to a member's daemons, the gateways
 or _kv::Db_.
 
+If a file has a cluster's key (_client.cluster\_key_ or _key\_file_), the environment cannot lead a command, a gateway or
+_kv::Db_ to another cluster, however the file was found. *KV_ENDPOINT* may name other TCP endpoints than the file, because the
+connection checks the key. But the program exits 2 if that variable names another Unix socket, where no key is checked, or if
+*KV_KEY_FILE* also replaces the file's key with a different one. To use the variables alone, set *KV_CONFIG* to _/dev/null_.
+
 A program exits 2 for a syntax error, an unknown setting or section, a value of the wrong type, or a malformed variable. For an
 error in the file, it names the line.
 

@@ -1,8 +1,35 @@
 #include "libkv/cli/client_options.h"
 
+#include <algorithm>
+
 #include "libkv/base/limits.h"
 
 namespace kv {
+
+namespace {
+
+/// A variable that a shell has kept must not lead a file with a key to another cluster. Over TCP,
+/// the handshake checks the key. A Unix socket has no such check.
+Status bind_to_cluster_of_file(const Settings& settings, ClientSettings* client) {
+  if (settings.find("client.endpoint")->origin != "KV_ENDPOINT") return {};
+  const Settings file = settings.of_file();
+  const auto text = [&file](const char* name) { return file.has(name) ? file.text(name) : ""; };
+  const ClientSettings::KeyOfFile key{text("client.cluster_key"), text("key_file")};
+  if (key.cluster_key.empty() && key.key_file.empty()) return {};
+  for (const std::string& endpoint : client->endpoints)
+    if (endpoint.starts_with("ipc:") && endpoint != text("coordinator.endpoint") &&
+        !std::ranges::contains(file.endpoints("client.endpoint"), endpoint))
+      return fail(ErrorKind::invalid,
+                  "KV_ENDPOINT names " + endpoint +
+                      ", which may not be the cluster whose key is in " + client->file +
+                      ": unset KV_ENDPOINT to use the file, or set KV_CONFIG=/dev/null to use the "
+                      "variable");
+  if (settings.has("key_file") && settings.find("key_file")->origin == "KV_KEY_FILE")
+    client->overridden_key = key;
+  return {};
+}
+
+}  // namespace
 
 void add_client_options(Program& program, ClientFlags& flags, bool with_keyspace) {
   auto& options = program.options;
@@ -70,6 +97,7 @@ Result<ClientSettings> load_client_settings(const ClientFlags& flags) {
                 "no coordinator is known: set KV_ENDPOINT (for a local cluster: "
                 "eval \"$(kv-cluster env)\"), or endpoint in [client] of kv.toml");
   }
+  KV_TRY(bind_to_cluster_of_file(settings, &client));
   // With the flag or the variable, a script chooses its coordinator.
   const bool is_from_file =
       settings.file() && settings.find("client.endpoint")->origin.starts_with(client.file + ":");

@@ -43,10 +43,18 @@ struct ClientSettings {
   std::string file = {};            ///< That was read; it may hold the secret.
   bool ignores_client_key = false;  ///< The file has one, and KV_KEY_FILE overrides it.
   bool routing = false;
+  /// The key in `file`, as public keys or as a key file.
+  struct KeyOfFile {
+    std::string cluster_key, key_file;
+  };
+  /// Is set if KV_ENDPOINT and KV_KEY_FILE both override the file. Then they may name another
+  /// cluster, which only a comparison of the keys can show.
+  std::optional<KeyOfFile> overridden_key = {};
 };
 
 /// Flags over environment over file over defaults. invalid if something is malformed or no endpoint
-/// is set at all; the message says how to set one.
+/// is set at all; the message says how to set one. It is also invalid if the file has a cluster's
+/// key, and KV_ENDPOINT names a Unix socket that the file does not name.
 Result<ClientSettings> load_client_settings(const ClientFlags& flags);
 
 /// The sources with these flags, for a command that shows settings.

@@ -163,6 +163,12 @@ LabelTable Settings::labels(std::string_view full_name) const {
   return has(full_name) ? parse_labels(text(full_name)).value() : LabelTable();
 }
 
+Settings Settings::of_file() const {
+  Settings settings = *this;
+  settings.values_ = file_values_;
+  return settings;
+}
+
 Result<std::string> Settings::required(std::string_view full_name) const {
   if (const SettingValue* value = find(full_name)) return value->text;
   const std::string where = file_ ? *file_ : "no kv.toml was found";

@@ -92,10 +92,16 @@ class Settings {
 
   /// The file that was read, if any.
   const std::optional<std::string>& file() const { return file_; }
-  void set_file(std::string path) { file_ = std::move(path); }
+  /// Call it when the file's values are set, and before any others override them.
+  void set_file(std::string path) {
+    file_ = std::move(path);
+    file_values_ = values_;
+  }
+  /// Returns the settings without those of the environment and the flags.
+  Settings of_file() const;
 
  private:
-  std::map<std::string, SettingValue, std::less<>> values_;
+  std::map<std::string, SettingValue, std::less<>> values_, file_values_;
   std::optional<std::string> file_;
 };
 

@@ -47,12 +47,12 @@ Result<Session> Session::open(const ClientFlags& flags, bool pauses_timeouts) {
   settle_allocator(kKeptBlockBytes);
   Session session;
   KV_ASSIGN(session.settings_, load_client_settings(flags));
+  KV_ASSIGN(ClientOptions options, client_options_of(session.settings_));
   if (session.settings_.ignores_client_key)
     Messages(program_invocation_short_name)
         .say("warning: KV_KEY_FILE is set, so the client's key in " + session.settings_.file +
              " and its role are not used: unset KV_KEY_FILE");
   session.clock_ = std::make_unique<SystemClock>();
-  KV_ASSIGN(ClientOptions options, client_options_of(session.settings_));
   options.pauses_timeouts_between_turns = pauses_timeouts;
   if (flags.trace)
     options.on_trace = [](const RequestTrace& trace) {

@@ -1,5 +1,6 @@
 #include "libkv/frontend/client_setup.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "libkv/cli/setting_text.h"
@@ -29,6 +30,31 @@ Result<CurveKeys> keys_of(const ClientSettings& settings) {
   return keys;
 }
 
+std::vector<std::string> server_keys(const CurveKeys& keys) {
+  std::vector<std::string> all = keys.other_server_keys;
+  all.push_back(keys.server_key);
+  return all;
+}
+
+/// While a cluster's key is changed, each side may have two, so one key in common is enough.
+Status check_overridden_key(const ClientSettings& settings, const CurveKeys& used) {
+  const auto& key = settings.overridden_key;
+  if (!key) return {};
+  std::vector<std::string> of_file;
+  for (const std::string& text : split_list(key->cluster_key))
+    if (const auto parsed = parse_key(text)) of_file.push_back(*parsed);
+  if (key->cluster_key.empty())
+    of_file = keys_in(key->key_file).transform(server_keys).value_or(of_file);
+  const auto is_of_file = [&](const std::string& each) {
+    return std::ranges::contains(of_file, each);
+  };
+  if (std::ranges::any_of(server_keys(used), is_of_file)) return {};
+  return fail(ErrorKind::invalid,
+              "KV_ENDPOINT and KV_KEY_FILE may not name the cluster whose key is in " +
+                  settings.file +
+                  ": unset both to use the file, or set KV_CONFIG=/dev/null to use the variables");
+}
+
 }  // namespace
 
 Result<CurveKeys> keys_in(const std::string& key_file) {
@@ -41,6 +67,7 @@ Result<CurveKeys> keys_in(const std::string& key_file) {
 
 Result<ClientOptions> client_options_of(const ClientSettings& settings) {
   KV_ASSIGN(CurveKeys keys, keys_of(settings));
+  KV_TRY(check_overridden_key(settings, keys));
   return ClientOptions{.endpoints = settings.endpoints,
                        .keys = std::move(keys),
                        .routing = {.enabled = settings.routing}};

@@ -282,3 +282,25 @@ expiries() {
   fails_with unavailable transfer n m timeout=300
   fails_with unavailable scan timeout=300
 }
+
+@test "stale variables do not lead a file with a key to another cluster" {
+  start_cluster 1 --encrypted --partitions 8
+  local socket=ipc://$PWD/socket file
+  (umask 077 && kv-access new-cluster-key >other.key && mkdir -p home/kv &&
+    KV_KEY_FILE=other.key kv-access new-client web --endpoint "$KV_ENDPOINT" >home/kv/kv.toml)
+  printf 'key_file = "%s"\n' "$PWD/other.key" >member.toml
+  for file in home/kv/kv.toml member.toml; do
+    KV_CONFIG=$file assert_exit 2 kv-put key value
+    assert_message 'KV_ENDPOINT and KV_KEY_FILE may not name the cluster'
+    KV_ENDPOINT=$socket assert_exit 2 env -u KV_KEY_FILE KV_CONFIG="$file" kv-put key value
+    assert_message 'may not be the cluster'
+    assert_exit 3 env -u KV_KEY_FILE KV_CONFIG="$file" kv-put --timeout 300ms key value
+    fails_with invalid put key value config="$file"
+  done
+  assert_exit 2 env -u KV_CONFIG XDG_CONFIG_HOME="$PWD/home" kv-put key value
+  assert_message home/kv/kv.toml
+  assert_equal "$(kv-scan --count)" 0
+  # A copy of the same key is no conflict.
+  cp "$KV_KEY_FILE" other.key
+  KV_CONFIG=member.toml kv-put key value
+}

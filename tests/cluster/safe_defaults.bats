@@ -48,8 +48,8 @@ values_of() {
   kv-access add reader --role read >reader.toml
   KV_ENDPOINT=ipc://$PWD/elsewhere assert_exit 0 kv-get --config reader.toml user:1
   assert_exit 7 kv-del --config reader.toml --prefix user: --yes
-  # A file that is not named on the command line does not override it, and an option overrides both.
-  KV_CONFIG=reader.toml KV_ENDPOINT=ipc://$PWD/elsewhere assert_exit 3 kv-get --timeout 200ms user:1
+  # With a file that is not named on the command line, the two conflict. An option overrides both.
+  KV_CONFIG=reader.toml KV_ENDPOINT=ipc://$PWD/elsewhere assert_exit 2 kv-get user:1
   assert_exit 3 kv-get --config reader.toml --endpoint "ipc://$PWD/elsewhere" --timeout 200ms user:1
   printf '[client]\ntimeout = "20s"\n' >other.toml
   assert_exit 0 kv-get --config other.toml user:1
@@ -324,4 +324,19 @@ END
   assert_equal "$(values_of --keyspace "$other" k)" old
   jq -c '.value |= .[:1]' rejects | curl -fsS --data-binary @- "$url/v1/$other/"
   assert_equal "$(values_of --keyspace "$other" k)" 'a b c'
+}
+
+@test "after --, a lone dash is refused, and its error says how to give it as data" {
+  use_shared_cluster 1 --partitions 8
+  kv-put other value
+  kv-put --value - -- -
+  assert_exit 2 kv-put -- other - <<<input
+  assert_message 'use --value'
+  assert_exit 2 kv-del -- - <<<other
+  assert_message 'echo - | kv-del -'
+  assert_exit 2 kv-get -- - <<<other
+  assert_message 'echo - | kv-get -'
+  assert_equal "$(echo - | kv-get -)" -
+  echo - | kv-del -
+  assert_equal "$(kv-scan)" $'other\tvalue'
 }
