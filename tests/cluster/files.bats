@@ -128,3 +128,12 @@ PYTHON
   assert_exit 2 kv-get --to directory --siblings key
   assert_file_not_exist directory
 }
+
+@test "keys have no empty or dot segments, however the path is written" {
+  use_shared_cluster 3 --partitions 16
+  mkdir -p site/images site/empty
+  touch site/.hidden site/images/a
+  (cd site && kv-put --files . && kv-put --files --prefix again/ .//images/./)
+  (cd site/empty && kv-put --files .)
+  assert_equal "$(kv-scan --keys | xargs)" '.hidden again/images/a empty/ images/a'
+}

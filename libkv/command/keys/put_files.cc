@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <utility>
@@ -138,16 +139,18 @@ class PutFiles {
     send(path, std::move(*value));
   }
 
-  /// kv-get --to refuses keys that leave its directory.
+  /// kv-get --to refuses keys that leave its directory, or that have empty or `.` segments.
   std::string key_of(const std::string& path) {
     const size_t outward = outward_bytes(path);
     if (outward > 0 && !std::exchange(told_outward_, true))
       messages_.say("keys leave out the leading " + printable(path.substr(0, outward)));
-    return options_.prefix.value_or("") + path.substr(outward);
+    const std::string normal = std::filesystem::path(path.substr(outward)).lexically_normal();
+    return options_.prefix.value_or("") + (normal == "." ? "" : normal);
   }
 
   void send(const std::string& path, std::string value) {
     const std::string key = key_of(path);
+    if (key.empty()) return;  // The directory `.` is empty.
     if (may_meet_ && !keys_.insert(key).second)
       return tell(path, {ErrorKind::invalid, "another file has this key already: left out"});
     msg::ClientPut put = session_.request<msg::ClientPut>();

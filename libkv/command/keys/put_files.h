@@ -1,6 +1,7 @@
 // kv-put --files stores files and trees, a key each. The key is the path as it was
-// given, and below it as the tree has it, with a prefix in front. An empty directory is a key that
-// ends in a slash, with an empty value. Links are followed. file_tree.h writes them back.
+// given, without empty and `.` segments, and below it as the tree has it, with a prefix in front.
+// An empty directory is a key that ends in a slash, with an empty value. Links are followed.
+// file_tree.h writes them back.
 #pragma once
 
 #include "libkv/cli/exit_code.h"
