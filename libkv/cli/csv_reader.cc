@@ -162,9 +162,38 @@ class CsvReader final : public RecordReader {
 
   Status begin() {
     std::string held;
-    while (!has_ended_ && held.size() < kSampleBytes) KV_TRY(read_more(&held));
-    BytesView sample = held;
-    if (sample.starts_with(kByteOrderMark) || text_.is_converted()) encoding_ = CsvEncoding::utf8;
+    do {
+      KV_TRY(read_more(&held));
+      if (text_.is_converted()) encoding_ = CsvEncoding::utf8;
+    } while (!has_ended_ && held.size() < kSampleBytes &&
+             !(options_.is_slow && options_.is_slow() && is_enough(held)));
+    return take_sample(held);
+  }
+
+  /// Tries a short sample on a second reader. More rows may cure an error, or correct a guess that
+  /// gets a warning, so the reader waits for them and says why.
+  bool is_enough(BytesView sample) {
+    constexpr size_t kRowsForGuess = 10;
+    std::string doubt;
+    ReaderOptions options = options_;
+    options.warn = [&doubt](const std::string& what) { doubt = what; };
+    StringSource nothing("");
+    CsvReader trial(nothing, options);
+    trial.encoding_ = encoding_;
+    const Status taken = trial.take_sample(sample);
+    if (trial.rows_.size() >= kRowsForGuess) doubt.clear();
+    if (!taken) doubt = taken.error().what;
+    // A header or a part of a row is no cause for a warning.
+    const bool has_record =
+        trial.parser_ ? !trial.rows_.empty() : std::ranges::count(sample, '\n') > 1;
+    if (has_record && !doubt.empty() && !std::exchange(has_announced_wait_, true))
+      warn("nothing is stored until more rows have come, because the first leave a doubt: " +
+           doubt);
+    return has_record && doubt.empty();
+  }
+
+  Status take_sample(BytesView sample) {
+    if (sample.starts_with(kByteOrderMark)) encoding_ = CsvEncoding::utf8;
     if (sample.starts_with(kByteOrderMark)) sample.remove_prefix(kByteOrderMark.size());
     const BytesView lines = has_ended_ ? sample : sample.substr(0, sample.rfind('\n') + 1);
     if (encoding_ == CsvEncoding::utf8 && !is_utf8(lines))
@@ -459,7 +488,7 @@ class CsvReader final : public RecordReader {
   TextSource text_;
   CsvEncoding encoding_;
   std::optional<CsvParser> parser_;
-  bool has_ended_ = false;
+  bool has_ended_ = false, has_announced_wait_ = false;
   Status end_;  ///< What is wrong with the end of the input.
   std::deque<CsvRow> rows_;
   CsvRow row_;

@@ -1,5 +1,6 @@
 // Reads a spreadsheet's rows as records. The separator and the number of columns are taken from the
-// first 64 KiB, before any record is returned, so that ambiguous input is refused as a whole.
+// first 64 KiB, before any record is returned, so that ambiguous input is refused as a whole. A
+// slow input is read as soon as its first rows leave no doubt.
 #pragma once
 
 #include <memory>

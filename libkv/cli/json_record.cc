@@ -1,6 +1,7 @@
 #include "libkv/cli/json_record.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstring>
 #include <utility>
 
@@ -14,6 +15,29 @@ namespace {
 
 std::string not_valid_at(size_t position) {
   return "not valid JSON at byte " + std::to_string(position);
+}
+
+/// Returns the optional field that an unknown name resembles, or null. Equal sets of letters catch
+/// swapped and doubled letters, but not other words, such as "tel" and "content".
+const char* field_resembling(BytesView name) {
+  const auto letters_of = [](BytesView text) {
+    std::string letters;
+    for (const unsigned char c : text)
+      if (std::isalpha(c) != 0) letters += static_cast<char>(std::tolower(c));
+    return letters;
+  };
+  const auto set_of = [](const std::string& letters) {
+    uint32_t set = 0;
+    for (const char letter : letters) set |= 1U << (letter - 'a');
+    return set;
+  };
+  const std::string letters = letters_of(name);
+  if (letters.starts_with("ttl") || letters == "timetolive") return "ttl";
+  if (letters.starts_with("expir")) return "expiry";
+  if (letters == "ctx" || letters == "ifcontext") return "context";
+  for (const char* field : {"ttl", "expiry", "context", "if_absent", "if_present", "if_value"})
+    if (set_of(letters) == set_of(letters_of(field))) return field;
+  return nullptr;
 }
 
 /// What the object has of the members that matter.
@@ -34,6 +58,11 @@ struct Members {
     if (name == "source") return &source;
     return nullptr;
   }
+  /// Returns true if ignoring a mistyped form of this field would change what the record does.
+  bool lacks(BytesView field) const {
+    if (field == "ttl" || field == "expiry") return has_value && !ttl && !expiry;
+    return field != "context" || !context;
+  }
   void note_null(const std::string& name) {
     expiry_is_null = expiry_is_null || name == "expiry";
     key_is_null = key_is_null || name.starts_with("key");
@@ -48,6 +77,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   Members members;
   std::string reason;
   bool is_malformed = false;
+  std::vector<MistypedField> mistyped;
   bool has_condition = false;
   bool has_json_text = false;    ///< The key or the value is no string.
   bool has_huge_number = false;  ///< The parser has stopped at one that no double holds.
@@ -56,6 +86,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
 
   // A member that is null counts as none: jq writes `{key, value, value_b64}` so.
   bool null() override {
+    if (depth_ == 1 && !mistyped.empty() && mistyped.back().name == name_) mistyped.pop_back();
     if (depth_ != 1 || target_ == nullptr) return other();
     members.note_null(name_);
     return true;
@@ -76,6 +107,8 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     name_ = name;
     has_condition |= target_ == nullptr && (name == "if_absent" || name == "if_present" ||
                                             name == "if_value" || name == "if_value_b64");
+    if (const char* meant = target_ == nullptr ? field_resembling(name) : nullptr)
+      mistyped.push_back({name, meant});
     return target_ == nullptr || target_ == &members.source || !target_->has_value() ||
            stop('"' + name + "\" stands twice");
   }
@@ -307,6 +340,8 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
                 events.members.key_is_null ? ErrorCode::none : ErrorCode::missing_key);
   if (!value && value_required)
     return fail(ErrorKind::invalid, missing("value", events.members.value_is_null));
+  std::erase_if(events.mistyped,
+                [&](const auto& field) { return !events.members.lacks(field.meant); });
   JsonRecord record{.key = std::move(*key),
                     .value = {},
                     .context = std::move(events.members.context),
@@ -316,6 +351,7 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
                     .has_null_expiry = events.members.expiry_is_null,
                     .has_condition = events.has_condition};
   if (value) record.value = std::move(*value);
+  if (!events.mistyped.empty()) record.mistyped = std::move(events.mistyped.front());
   return record;
 }
 

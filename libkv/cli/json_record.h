@@ -12,12 +12,18 @@
 
 namespace kv {
 
+/// An unknown member whose name resembles that of a known one, which the record lacks.
+struct MistypedField {
+  std::string name, meant;
+};
+
 struct JsonRecord {
   std::string key;
   std::string value;
   std::optional<std::string> context, ttl, expiry, source;
   bool has_null_expiry = false;
   bool has_condition = false;  ///< It has a member that only a transaction checks.
+  std::optional<MistypedField> mistyped = {};
 };
 
 /// Parses an object with "key" or "key_b64", "value" or "value_b64" (not both, not twice), and

@@ -223,7 +223,7 @@ class TsvReader final : public LineReader {
           line);
     key_.clear();
     value_.clear();
-    auto read = unescape_tsv(line.substr(0, tab), key_);
+    auto read = unescape_tsv_key(line.substr(0, tab), key_);
     if (read && tab != BytesView::npos) read = unescape_tsv(line.substr(tab + 1), value_);
     if (!read) return bad(read.error().what, line);
     if (options_.warn && tab != BytesView::npos) warn_of_spreadsheet(line.substr(tab + 1));
@@ -335,6 +335,11 @@ class JsonLinesReader final : public LineReader {
     parsed_ = std::move(*parsed);
     if (parsed_.has_condition && options_.refuses_conditions)
       return bad("only a transaction (kv-txn or ?txn) checks if_absent, if_present and if_value",
+                 line);
+    if (parsed_.mistyped && options_.refuses_conditions)
+      return bad("the field \"" + printable(parsed_.mistyped->name) +
+                     "\" is unknown: rename it to \"" + parsed_.mistyped->meant +
+                     "\", or remove it",
                  line);
     if (options_.warn && !std::exchange(has_seen_record_, true)) warn_of_export(line);
     KeyValue record{.key = parsed_.key, .value = parsed_.value};

@@ -32,7 +32,11 @@ struct ReaderOptions {
   CsvOptions csv = {};
   /// Is told of input that is taken, but probably not as it was meant; once for each kind.
   std::function<void(const std::string&)> warn = {};
-  bool refuses_conditions = false;  ///< Those of a transaction's lines.
+  /// Refuses the conditions of a transaction's lines, and fields whose names look mistyped.
+  bool refuses_conditions = false;
+  /// Is asked while a reader collects a sample. It may wait briefly for input, and returns true if
+  /// the reader should try to do with what it has.
+  std::function<bool()> is_slow = {};
 };
 
 /// Errors: invalid (the key is empty, or a part is over its limit).

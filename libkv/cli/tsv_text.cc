@@ -22,6 +22,10 @@ bool append_unescaped(std::string& out, char letter) {
   return control != BytesView::npos;
 }
 
+bool is_in_quotes(BytesView text) {
+  return text.size() > 1 && text.starts_with('"') && text.ends_with('"');
+}
+
 }  // namespace
 
 void append_tsv(std::string& out, BytesView bytes) {
@@ -37,6 +41,7 @@ void append_tsv(std::string& out, BytesView bytes) {
 }
 
 void append_tsv_key(std::string& out, BytesView key) {
+  if (is_in_quotes(key)) out += '\\';
   if (key.starts_with(kByteOrderMark)) {
     out.append(kEscapedMark);
     key.remove_prefix(kByteOrderMark.size());
@@ -64,6 +69,15 @@ Status unescape_tsv(BytesView text, std::string& out) {
     }
     text.remove_prefix(plain + 2);
   }
+}
+
+Status unescape_tsv_key(BytesView text, std::string& out) {
+  if (is_in_quotes(text))
+    return fail(ErrorKind::invalid,
+                "the key is in quotes: load such a table with kv-put --csv, or write the first "
+                "quote as \\\" if the quotes belong to the key");
+  if (text.starts_with('\\') && is_in_quotes(text.substr(1))) text.remove_prefix(1);
+  return unescape_tsv(text, out);
 }
 
 }  // namespace kv

@@ -1,5 +1,6 @@
 // The escapes of TSV: \t \n \r \\ \0, and \ufeff for a byte-order mark that begins a key, as one
-// that begins a line is dropped. \b, \f and \v are read, but never written. Pure.
+// that begins a line is dropped. A key in quotes begins with \", to tell it from a spreadsheet's
+// quoted cell. \b, \f and \v are read, but never written. Pure.
 #pragma once
 
 #include <string>
@@ -19,5 +20,7 @@ inline constexpr BytesView kNoTsvValue = "\\N";
 /// Appends what `text` stands for. invalid for a raw tab or a backslash before anything else; then
 /// `out` holds a part.
 Status unescape_tsv(BytesView text, std::string& out);
+/// The same at the start of a line. A cell in quotes is invalid, too.
+Status unescape_tsv_key(BytesView text, std::string& out);
 
 }  // namespace kv

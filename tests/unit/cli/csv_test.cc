@@ -223,5 +223,44 @@ TEST(Csv, RepeatedAndEmptyNamesLoseNoCell) {
   EXPECT_EQ(read_csv("id,x,y,\na,1,2\nb,3,4\nc,6,7,8\n", {.header = true}).back(), "!4");
 }
 
+/// Gives a reader one piece at a time, with a pause after each.
+class SlowProducer final : public ByteSource {
+ public:
+  explicit SlowProducer(Lines pieces) : pieces_(std::move(pieces)) {}
+  Result<size_t> read(std::span<char> into) override {
+    return reads_++ < pieces_.size() ? pieces_[reads_ - 1].copy(into.data(), into.size()) : 0;
+  }
+
+  /// Returns the first record as `KEY=VALUE`, and the number of reads that it took.
+  std::string first_record(const CsvOptions& csv = {}) {
+    const auto reader =
+        make_record_reader(*this, {.format = RecordFormat::csv,
+                                   .csv = csv,
+                                   .warn = [this](const std::string& what) { warnings += what; },
+                                   .is_slow = [] { return true; }});
+    const auto record = std::get<KeyValue>(reader->next().value().value());
+    return std::string(record.key) + "=" + std::string(record.value) + " after " +
+           std::to_string(reads_);
+  }
+
+  std::string warnings;
+
+ private:
+  Lines pieces_;
+  size_t reads_ = 0;
+};
+
+TEST(Csv, ASlowInputIsReadOnceItHasARecordAndNoDoubt) {
+  EXPECT_EQ(SlowProducer({"a,1\n", "b,2\n"}).first_record(), "a=1 after 1");
+  EXPECT_EQ(SlowProducer({"ab,1", "2\n", "b,2\n"}).first_record(), "ab=12 after 2");
+  SlowProducer table({"id;name\n", "1;Ann\n", "2;Bob\n"});
+  EXPECT_EQ(table.first_record({.header = true}), "1=Ann after 2");
+  EXPECT_EQ(table.warnings, "");
+  // The first row alone would have its spaces dropped.
+  SlowProducer padded({"a, 1\n", "b,2\n", "c,3\n"});
+  EXPECT_EQ(padded.first_record(), "a= 1 after 4");
+  EXPECT_TRUE(padded.warnings.starts_with("nothing is stored until more rows have come"));
+}
+
 }  // namespace
 }  // namespace kv

@@ -558,5 +558,32 @@ TEST(ByteSource, ReadAllStopsAtTheLimit) {
   EXPECT_EQ(read_all(empty, 0).value(), "");
 }
 
+TEST(RecordFormat, TsvRefusesQuotedCellsButCopiesKeysThatHaveQuotes) {
+  const ReadBack table = read(RecordFormat::tsv, "\"a\"\t\"b\"\n\"c\"\t7\nd\t\"json\"\n\"e\tf\"\n");
+  EXPECT_EQ(table.good, (std::vector<Owned>{{"d", "\"json\""}, {"\"e", "f\""}}));
+  ASSERT_EQ(table.bad.size(), 2U);
+  EXPECT_TRUE(table.bad[0].reason.contains("--csv"));
+  EXPECT_EQ(read(RecordFormat::tsv, "\"a\"\n", true).bad.size(), 1U);
+  const std::vector<Owned> quoted = {{"\"a\"", "\"b\""}, {"\\\"a\"", ""}, {"\"", ""}, {"\"\"", ""}};
+  EXPECT_EQ(read(RecordFormat::tsv, write(RecordFormat::tsv, quoted)).good, quoted);
+}
+
+TEST(RecordFormat, ALoadRefusesMistypedFieldsAndIgnoresOthers) {
+  const auto reasons = [](const std::string& fields) {
+    return read_everything(R"({"key":"k","value":"v",)" + fields + "}\n",
+                           {.format = RecordFormat::json_lines, .refuses_conditions = true}, 7)
+        .reasons();
+  };
+  EXPECT_EQ(reasons(R"("TTL":"1h")"),
+            std::vector{R"(1: the field "TTL" is unknown: rename it to "ttl", or remove it)"s});
+  for (const std::string name : {"tll", "ttl ", "ttl_seconds", "timeToLive", "Expiry", "expriy",
+                                 "expires_at", "Context", "contxet", "ifAbsent", "if_absnet"})
+    EXPECT_EQ(reasons('"' + name + "\":1").size(), 1U) << name;
+  for (const char* fields :
+       {R"("tel":1,"title":2,"content":3,"":4,"größe":5)", R"("TTL":null)", R"("a":{"TTL":1})",
+        R"("expires_in":60,"ttl":"1m")", R"("dot":"s1:2","timestamp":"t","size":1,"siblings":1)"})
+    EXPECT_TRUE(reasons(fields).empty()) << fields;
+}
+
 }  // namespace
 }  // namespace kv
