@@ -11,6 +11,7 @@ room_sources += files(
   'bench/bench_figures.cc',
   'bench/workload.cc',
   'bench/zipfian.cc',
+  'bulk/interruption.cc',
   'bulk/key_scan.cc',
   'bulk/merged_scan.cc',
   'bulk/rejects_file.cc',

@@ -165,3 +165,34 @@ has_lines() {
   kv-scan --keys | kv-del - --resume position
   assert_equal "$(kv-scan --count) $(echo position*)" '0 position*'
 }
+
+@test "SIGTERM saves the exact position, so a resumed load repeats no record" {
+  setup_keyspace
+  kv-keyspace create "$KV_KEYSPACE-cp" --kind cp
+  export KV_KEYSPACE=$KV_KEYSPACE-cp KV_ROUTING=true
+  seq -f $'k%.0f\tvalue' 20000 >lines
+  start_load --tsv --if-absent --rejects bad --resume position
+  # A pipe holds only a part of this, so the load is busy when the signal comes. The last line is cut.
+  head -c -3 lines >&5
+  kill -TERM "$loader"
+  exec 5>&-
+  local code=0
+  wait "$loader" || code=$?
+  assert_equal "$code" 143
+  assert [ "$(<position)" -gt 0 ]
+  assert_equal "$(kv-scan --count)" "$(<position)"
+  assert_exit 0 kv-put --tsv --if-absent --rejects bad --resume position <lines
+  kv-scan --tsv | cmp - <(LC_ALL=C sort lines)
+}
+
+@test "rows of CSV are stored while their producer keeps the pipe open" {
+  setup_keyspace
+  start_load --csv --header
+  printf 'id;name\n1;Ann\n' >&5
+  await 30 kv-get 1
+  printf '2;Smith, Bob\n' >&5
+  await 30 kv-get 2
+  exec 5>&-
+  wait "$loader"
+  assert_equal "$(kv-scan)" $'1\tAnn\n2\tSmith, Bob'
+}

@@ -9,6 +9,7 @@
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
+#include "libkv/command/bulk/interruption.h"
 #include "libkv/command/bulk/rejects_file.h"
 #include "libkv/command/bulk/resume_file.h"
 #include "libkv/command/bulk/window.h"
@@ -49,6 +50,41 @@ const char* why_not_a_key(BytesView line) {
          "this is a key";
 }
 
+/// Reads stdin, and fails after an interruption. Ctrl-C also ends a producer, and that must not
+/// look like the end of the input, because its last record may be cut.
+class LoadInput final : public ByteSource {
+ public:
+  explicit LoadInput(Clock& clock) : clock_(clock) {}
+
+  Result<size_t> read(std::span<char> into) override {
+    if (!is_readable(0)) {
+      work_();
+      while (!is_interrupted() && !await_input(0, 1h)) continue;
+    }
+    KV_ASSIGN(const size_t count, is_interrupted() ? 0 : stdin_.read(into));
+    if (is_interrupted()) return fail(ErrorKind::io, "interrupted");
+    return count;
+  }
+
+  /// Sets what is done before a read waits.
+  void while_waiting(std::function<void()> work) { work_ = std::move(work); }
+
+  /// Returns true if a second has passed since it was first asked, and there is nothing to read.
+  /// The next call then starts a new second.
+  bool is_slow() {
+    if (!slow_at_) slow_at_ = clock_.now() + 1s;
+    if (await_input(0, std::max<Duration>(*slow_at_ - clock_.now(), 0s))) return false;
+    slow_at_.reset();
+    return true;
+  }
+
+ private:
+  Clock& clock_;
+  DescriptorSource stdin_{0, "stdin"};
+  std::function<void()> work_;
+  std::optional<Instant> slow_at_;
+};
+
 class BulkPut {
  public:
   BulkPut(Session& session, RecordReader& reader, const BulkPutOptions& options,
@@ -64,8 +100,12 @@ class BulkPut {
   Result<BulkPutFigures> run() {
     figures_.deletes = options_.tombstones;
     KV_TRY(open_files());
+    // Without a position to save, a user who interrupts wants no further writes.
+    if (resume_) defer_stop_signals();
     Status read = read_all();
+    // Records are sent out of order, so the position is exact only if all that were read are done.
     window_.finish();
+    if (is_interrupted()) return suspend();
     if (read) read = check_length();
     note(close_files(read.has_value()));
     if (!read && figures_.stored + figures_.rejected == 0) return fail(read.error());
@@ -99,6 +139,16 @@ class BulkPut {
     return {};
   }
 
+  /// The rejects stay in their partial file, because the finished one may be the input.
+  Result<BulkPutFigures> suspend() {
+    progress_.clear();
+    if (resume_) KV_TRY(resume_->save());
+    KV_TRY(failed_);
+    messages_.say("interrupted: to resume, repeat the command with the same input");
+    figures_.code = ExitCode::interrupted;
+    return figures_;
+  }
+
   Status close_files(bool has_read_all) {
     if (resume_) KV_TRY(resume_->save());
     // After a failure of the files, a resumed run continues the partial one.
@@ -117,7 +167,7 @@ class BulkPut {
   }
 
   Status read_all() {
-    while (true) {
+    while (!is_interrupted()) {
       KV_ASSIGN(const std::optional<ReadRecord> read, reader_.next());
       if (!read) return {};
       ++figures_.read;
@@ -142,6 +192,7 @@ class BulkPut {
       KV_TRY(failed_);
       show_progress();
     }
+    return {};
   }
 
   void skip(KeyValue record) {
@@ -353,17 +404,14 @@ class BulkPut {
 
 }  // namespace
 
-Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader, DescriptorSource* source,
+Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader,
                                 const BulkPutOptions& options, const Messages& messages) {
-  BulkPut put(session, reader, options, messages);
-  if (source != nullptr)
-    source->while_waiting([&put](int input) { put.work_until_readable(input); });
-  return put.run();
+  return BulkPut(session, reader, options, messages).run();
 }
 
 ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOptions& options,
                         const Messages& messages) {
-  DescriptorSource source(0, "stdin");
+  LoadInput source(session.clock());
   const RecordLimits record_limits{limits::key_bytes_max, session.settings().value_bytes_max,
                                    64u << 10};
   const auto reader = make_record_reader(
@@ -372,14 +420,18 @@ ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOpti
                .limits = record_limits,
                .csv = options.csv,
                .warn = [&messages](const std::string& what) { messages.say("warning: " + what); },
-               .refuses_conditions = true});
+               .refuses_conditions = true,
+               .is_slow = [&source] { return source.is_slow(); }});
   const Instant began = session.clock().now();
-  const auto figures = bulk_put(session, *reader, &source, options, messages);
+  BulkPut put(session, *reader, options, messages);
+  source.while_waiting([&put] { put.work_until_readable(0); });
+  const auto figures = put.run();
   if (!figures) {
     messages.say(figures.error().what);
     return exit_code_of(figures.error().kind);
   }
   if (!options.is_quiet) messages.say(summary(*figures, session.clock().now() - began));
+  if (figures->code == ExitCode::interrupted) end_if_interrupted();
   return figures->code;
 }
 

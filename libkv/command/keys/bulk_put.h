@@ -40,16 +40,16 @@ struct BulkPutFigures {
   ExitCode code = ExitCode::done;  ///< Of all outcomes together.
 };
 
-/// Runs until the end of the reader, which reads from `source`; while that has nothing to give,
-/// what is on its way goes on. null: nothing else is waited for. Messages name the records that
-/// were rejected (the first few of them, where there is a rejects file). Errors: of an input that
-/// cannot be read at all, and io of a file named in the options. An input that fails behind its
-/// first record is told, and counts in the figures' code.
-Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader, DescriptorSource* source,
+/// Runs until the end of the reader. Messages name the records that were rejected (the first few of
+/// them, where there is a rejects file). Errors: of an input that cannot be read at all, and io of
+/// a file named in the options. An input that fails behind its first record is told, and counts in
+/// the figures' code.
+Result<BulkPutFigures> bulk_put(Session& session, RecordReader& reader,
                                 const BulkPutOptions& options, const Messages& messages);
 
 /// Stores all records on stdin, or deletes all keys on it, and prints the closing line. Tells its
-/// failures.
+/// failures. With `resume`, SIGINT and SIGTERM end the process only after the records that were
+/// read are done, and their position is saved.
 ExitCode bulk_put_stdin(Session& session, RecordFormat format, const BulkPutOptions& options,
                         const Messages& messages);
 

@@ -163,7 +163,7 @@ Result<ExitCode> delete_prefix(Session& session, const DeleteOptions& options,
   }
   ScannedKeys keys(scan_of(session, prefix));
   const Instant began = session.clock().now();
-  const auto figures = bulk_put(session, keys, nullptr, bulk, messages);
+  const auto figures = bulk_put(session, keys, bulk, messages);
   if (!figures) return tell_failure(messages, figures.error());
   if (!options.is_quiet) messages.say(summary(*figures, session.clock().now() - began));
   return figures->code;
