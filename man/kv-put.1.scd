@@ -19,7 +19,8 @@ $ kv-put greeting hello
 $ kv-put photo:7 <photo.jpg
 ```
 
-If _VALUE_ is missing or *-*, the value is all of stdin. A terminal or a partly read file needs *-*.
+If _VALUE_ is missing or *-*, the value is all of stdin. A terminal or a partly read file needs *-*. After *--*, a lone dash is
+refused as a value, because it may be data; use *--value* for that.
 
 ## Streams
 
@@ -40,7 +41,7 @@ ahead and sends each partition's records together, so records of different keys 
 	Accept an empty single value from a pipe or device. Arguments, regular files and records may always be empty.
 
 *-0*, *--null*, *--tsv*, *--jsonl*, *--csv*
-	Read a stream; see *FORMATS* and *CSV*.
+	Read a stream; see *kv-records*(5).
 
 *--ttl* _DURATION_
 	Expire values after this time, up to _36500d_. The default is the keyspace's time to live, not the replaced value's expiry.
@@ -70,7 +71,7 @@ ahead and sends each partition's records together, so records of different keys 
 ; include strict
 
 *--rejects* _FILE_
-	Save a stream's failed records; see *REJECTS*.
+	Save a stream's failed records; see *REJECTS* in *kv-records*(5).
 
 ; include resume
 
@@ -81,8 +82,9 @@ ahead and sends each partition's records together, so records of different keys 
 	Print only failures and warnings.
 
 *--files*
-	Store each file under its path, recursively, without a leading slash or anything up to the last _.._ component. An empty
-	directory becomes a key ending in a slash. Modes, owners and times are not stored. Skipped files cause a nonzero exit.
+	Store each file under its path, recursively, without a leading slash or anything up to the last _.._ component. Keys
+	have no empty or _._ components, so *--files .* stores _./a_ as _a_. An empty directory becomes a key ending in a slash. Modes,
+	owners and times are not stored. Skipped files cause a nonzero exit.
 
 *--follow-links*
 	With *--files*: follow symbolic links within directories, instead of skipping them.
@@ -134,92 +136,18 @@ ahead and sends each partition's records together, so records of different keys 
 *--verbatim*
 	Keep spaces, backslashes before quotes, and rows of several cells that resemble titles or headers.
 
-# FORMATS
-
-; include formats
-
-	The optional _context_ and _ttl_ (such as _"30m"_) override *--context* and *--ttl*. An _expiry_ applies unless _ttl_ or
-	*--ttl* is given. If it had passed when *kv-put* began, the record is rejected. So is one with a condition of
-	*kv-txn*(1), such as _if\_value_. Other fields and nulls are ignored.
-
-	A _value_ that is not a string is stored as compact JSON. A _key_ may be a number. Numbers keep all digits.
-
-A record with a missing value (\\N or null) is rejected.
-
-; include key-input
-
-A JSON array needs *jq -c '.[]'* first. Dumps, lines that end in CR alone, and comma-separated input to *--tsv* are refused.
-
-# CSV
-
-*--csv* reads RFC 4180 with any line ends, and also tab-separated spreadsheets. It ignores blank rows and empty trailing columns,
-and removes the apostrophe that *kv-scan --csv* puts before formulas. Malformed rows are rejected, and ambiguous input is refused
-before anything is stored.
-
-Two columns are a key and a value. More need *--value-column*, or *--header*, which stores the other columns as a JSON object of
-strings. An unnamed or duplicate fourth column becomes _column\_4_ or, say, _size\_4_. Unnamed last columns are stored only where
-filled, and only if a row in the first 64 KiB fills them. Otherwise such a row is rejected.
-
-A row that repeats one of about the last million keys is rejected if there are over two columns and no *--key-column*. Otherwise
-it wins, with a warning.
-
-The separator (comma, semicolon, tab or *|*) is detected, or named by a first line such as _sep=;_. If a space follows every
-separator other than tab, unquoted cells are trimmed, with a warning. Column names are always trimmed.
-
-With *--header*, *kv-put* skips titles and repeated headers, rejects an apparent second header, and reports each guess. In a table
-without numbers, it can miss a title or second header.
-
-# REJECTS
-
-The rejects file holds JSON Lines with each record's fields, its line or record number (_record_), and a _reason_. A malformed
-record is in _raw_ or _raw\_b64_, and _cut_ is true if only its start was saved. Correct it in the input. If the keyspace is
-missing, all records are saved.
-
-A reject is dropped once a later record has replaced its key. Each reject takes about 100 bytes of memory.
-
-Retry with *kv-put --jsonl* and the same options, except *--resume* and those that describe the input. A retry restarts each
-_ttl_, and may replace other clients' later writes.
-
-Rejects are written to _FILE_.partial, which is renamed to _FILE_ at the end. It has mode 600, or the mode of the file that it
-replaces. Earlier rejects are kept as _FILE_.old. _FILE_ may be the command's input. It must be a regular file in a writable
-directory, and only one command can use it at a time.
-
-A resumed run continues the interrupted run's rejects. Any other run renames a leftover partial file to _FILE_.partial.XXXXXX,
-which you need to load only if that run's input is gone.
-
 # EXIT STATUS
 
-; include exit-order
-In a stream, it describes the failed records; the others are stored.
+The codes are those of *kv*(7). Exit 0 means that every value is on the disks of W replicas. For one key, exit 3, 5 or 6 means
+that nothing was stored. After exit 4 the value may have been stored, so read the key before you retry.
 
-*0*
-	The value is on the disks of W replicas.
-
-*2*
-	The usage, a setting, the keyspace or the input is invalid, or a limit is exceeded.
-
-*3*
-	Unavailable: nothing was stored. Retrying is safe.
-
-*4*
-	The value may have been stored. Read the key before retrying.
-
-*5*
-	The condition failed, and nothing was stored.
-
-; include exit-corrupt
-	Nothing was stored.
-
-; include exit-denied
-; include exit-read-only
-
-*8*
-	A file operation failed. If the file of *--context-to*, *--rejects* or *--resume* cannot be opened, nothing is stored.
+In a stream or with *--files*, the code describes the failed records, and the others are stored. If the file of *--context-to*,
+*--rejects* or *--resume* cannot be opened, nothing is stored (exit 8).
 
 # LIMITS
 
 A key has 1 to 1,024 bytes. A value has at most 1 MiB, unless members and commands set _value\_bytes\_max_ (*kv.toml*(5)). A key
-cannot grow beyond 100 distinct live siblings, or beyond 4 MiB in several siblings.
+cannot grow beyond 100 live siblings, equal ones included, or beyond 4 MiB in several siblings.
 
 # ENVIRONMENT
 
@@ -252,4 +180,4 @@ $ etcdctl get --prefix '' -w json |
 
 # SEE ALSO
 
-*kv*(7), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-merge*(1), *kv-consistency*(7)
+*kv*(7), *kv-records*(5), *kv-get*(1), *kv-del*(1), *kv-scan*(1), *kv-update*(1), *kv-merge*(1), *kv-consistency*(7)

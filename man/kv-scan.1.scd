@@ -127,11 +127,6 @@ something that they need is marked.
 
 ; include formats
 
-*--csv*
-	RFC 4180, with commas and CR LF. Keys and values must be UTF-8 without NUL. To prevent formulas, a cell that begins with
-	=, +, -, @, a tab or a carriage return gets a leading apostrophe, unless it is a plain negative number. *kv-put --csv* reads
-	every cell back unchanged.
-
 # EXIT STATUS
 
 The codes are those of *kv*(7). They also cover these cases:

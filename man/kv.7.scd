@@ -13,8 +13,8 @@ also has linearizable keyspaces, for locks and counters.
 Each member runs four daemons. The commands fit into shell pipelines, and gateways serve HTTP and Redis clients.
 
 This page is the overview and the glossary. *kv-consistency*(7) says what kv promises, and *kv-install*(7) lists the guides.
-*kv-security*(7), *kv-network*(7), *kv-protocol*(7) and *kv-format*(5) cover those subjects, and _/usr/share/doc/kv/client.md_
-covers the C++ client.
+*kv-security*(7), *kv-network*(7), *kv-records*(5), *kv-protocol*(7) and *kv-format*(5) cover those subjects, and
+_/usr/share/doc/kv/client.md_ covers the C++ client.
 
 # ARCHITECTURE
 
@@ -207,8 +207,11 @@ Parentheses give the terms of other systems, where they differ.
 |  administration
 :  *kv-status*(1), *kv-keyspace*(1), *kv-member*(1), *kv-access*(1)
 
-In all commands, *--* ends the options, so that a key or value may begin with a dash, as in *kv-put -- offset -5*. A duration is a
-whole number with one of the units ns, us, ms, s, m, h and d, or a sum such as _1h30m_.
+In all commands, *--* ends the options, so that a key or value may begin with a dash, as in *kv-put -- offset -5*. Where a lone
+dash means stdin, it must stand before any *--*. After *--* it may be data, so the command exits 2. *kv-put --value -* stores a
+dash, and *echo - | kv-get -* reads the key of that name.
+
+A duration is a whole number with one of the units ns, us, ms, s, m, h and d, or a sum such as _1h30m_.
 
 A change of the cluster map needs a majority of the voters. *kv-member*(1) gives them *--timeout* plus a millisecond for each
 partition. Every command that makes such a change returns when all daemons of all running members have it. After *--timeout* it
@@ -241,6 +244,7 @@ The codes are the same in all programs except *kv-lock*(1), which exits with the
 :  no
 |  3
 :  Unavailable: the request was not executed, and nothing was stored. This includes a busy cluster and a read that timed out.
+   A stream, restore or import may have stored its other records.
 :  yes
 |  4
 :  Unknown: a write got no answer in time, and may have been stored.
@@ -279,8 +283,7 @@ A member's daemons ignore SIGHUP. The gateways reload their certificates on it, 
 *KV_KEY_FILE*
 	The file with the cluster's key. In commands it overrides a client's own key, with a warning, and so grants full access.
 
-The endpoints and the key in the file of a command's *--config* override *KV_ENDPOINT* and *KV_KEY_FILE*.
-*kv.toml*(5) describes the settings, and names the variables that override them.
+*kv.toml*(5) describes the settings, and says when these variables override a file.
 
 # FILES
 

@@ -30,6 +30,7 @@ man_pages = files(
   'kv-node.8.scd',
   'kv-protocol.7.scd',
   'kv-put.1.scd',
+  'kv-records.5.scd',
   'kv-recover.1.scd',
   'kv-redis.8.scd',
   'kv-repair-now.1.scd',
