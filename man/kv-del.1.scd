@@ -44,7 +44,8 @@ each line is one literal key; lines that contain a tab or look like JSON records
 
 *--jsonl*
 	Read objects with _key_ or _key\_b64_. A _context_ overrides *--context*, but is ignored if its _source_ is another key,
-	keyspace or cluster. A record with a condition of *kv-txn*(1) is rejected. Other fields are ignored.
+	keyspace or cluster. A record with a condition of *kv-txn*(1) is rejected, and so is one with a mistyped context or condition.
+	Other fields are ignored.
 
 *--tsv*
 	Read one escaped key per line.

@@ -54,6 +54,9 @@ _context_, _source_
 	an opaque _source_, which identifies its key, keyspace and cluster. If such lines are loaded elsewhere, the context is
 	ignored, and a key's lines together replace its values.
 
+_snapshot_
+	*kv-get --snapshot* numbers its lines in this field, so that *kv-txn*(1) can refuse a part of them. A load ignores it.
+
 A load rejects a record with a condition of *kv-txn*(1), such as _if\_value_. It also rejects a field that looks like a mistyped
 condition, _ttl_, _expiry_ or _context_, such as _TTL_ or _expires\_at_, if the record lacks the right field. Other fields and
 nulls are ignored.
