@@ -31,7 +31,7 @@ peak_mib() {
   awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$(<"$1.pid")/status"
 }
 
-teardown() {
+remove_processes_and_cluster() {
   touch stop
   local process
   for process in "${started[@]}"; do
@@ -39,6 +39,10 @@ teardown() {
   done
   if [[ -z ${BATS_TEST_COMPLETED-} ]]; then tail -n 20 ./*.log "$KV_CLUSTER_DIR"/gateway-*/*.log 2>/dev/null || true; fi
   remove_cluster
+}
+
+teardown() {
+  remove_processes_and_cluster
 }
 
 # run_script FOLDER/SCRIPT ARGUMENT…: with Debian's Python, which has the libraries.
