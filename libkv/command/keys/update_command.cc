@@ -46,8 +46,10 @@ Result<msg::ClientPut> renewal(Session& session, const UpdateOptions& options,
 Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOptions& options,
                                                const msg::GetDone& got) {
   const bool is_there = got.answer == Answer::ok, renews = !options.with && !options.add;
-  if (!is_there && (renews || options.if_present))
+  const auto missing = [&] {
     return fail(ErrorKind::not_found, printable(options.key) + ": no such key");
+  };
+  if (renews && !is_there) return missing();
   if (renews) return renewal(session, options, got);
   const std::optional<Version> version = version_in(got.record.context);
   const bool is_register = got.record.kind == RecordKind::linearizable;
@@ -55,6 +57,7 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
     return fail(ErrorKind::invalid, "keyspace " + session.settings().keyspace +
                                         " has no conditional puts: use one made with kv-keyspace "
                                         "create NAME --kind cp, or use kv-merge to merge siblings");
+  if (options.if_present && !is_there) return missing();
   const BytesView value = is_there ? got.record.siblings.at(0).value.view() : BytesView();
   constexpr size_t bytes_max = limits::value_bytes_max_ceiling;
   KV_ASSIGN(std::string changed,
