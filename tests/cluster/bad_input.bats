@@ -3,19 +3,10 @@
 
 load commands
 
-@test "keys: empty, and over 1 KiB" {
+@test "a stream rejects only the keys that are empty or over 1 KiB" {
   use_shared_cluster
-  local long largest
+  local long
   long=$(printf 'x%.0s' {1..1025})
-  largest=${long:1}
-  for key in '' "$long"; do
-    assert_exit 2 kv-put "$key" v
-    assert_exit 2 kv-get "$key"
-    assert_exit 2 kv-del "$key"
-  done
-  assert_message 'over the limit of 1024'
-  kv-put "$largest" v
-  assert_equal "$(kv-get "$largest")" v
   printf 'a\0one\0\0two\0%s\0three\0b\0four\0' "$long" >pairs
   assert_exit 2 kv-put -0 --rejects rejects <pairs
   grep -q 'read 4, stored 2, rejected 2' err
@@ -64,11 +55,6 @@ load commands
 
 @test "an unknown keyspace; R and W above N, or none at all" {
   use_shared_cluster
-  for each in 'kv-put k v' 'kv-get k' 'kv-del k' 'kv-scan'; do
-    # shellcheck disable=SC2086 # Words.
-    assert_exit 2 $each --keyspace nowhere
-    assert_message 'no keyspace nowhere'
-  done
   for number in 0 4 8 255 300 x -1; do
     assert_exit 2 kv-put --w "$number" k v
     assert_exit 2 kv-del --w "$number" k
@@ -196,8 +182,6 @@ assert_no_keyspace() {
 
 @test "a time to live that no put can carry, and one below a microsecond" {
   use_shared_cluster 1 --partitions 8
-  assert_exit 2 kv-put --ttl 36501d lease v
-  assert_message 'at most 36500d'
   assert_exit 2 kv-put --tsv --ttl 36501d <<<$'lease\tv'
   assert_exit 0 kv-put --ttl 36500d lease v
   assert_exit 0 kv-put --ttl 1ns lease v

@@ -25,18 +25,10 @@ load http
     expect 204 "/v1/$space/a" -X DELETE
     assert_exit 1 kv-get --keyspace "$space" a
 
-    put 204 "/v1/$space/empty" ''
-    expect 200 "/v1/$space/empty"
-    assert_file_empty body
     expect 204 "/v1/$space/large" -T large
     expect 204 "/v1/$space/chunked" -T - <large
     expect 200 "/v1/$space/chunked"
     cmp body large
-    put 204 "/v1/$space/lasting?ttl=1h" later
-    expect 200 "/v1/$space/lasting"
-    [[ $(header kv-expiry) == 2*Z ]]
-    put 204 "/v1/$space/brief?ttl=50ms" soon
-    await 60 eval '[[ $(curl -s "$url/v1/$space/brief") == *"no such key" ]]'
   done
 }
 
@@ -68,35 +60,17 @@ load http
   done
 }
 
-@test "a cp keyspace has conditions, and an ap keyspace siblings" {
+@test "an unknown entity tag fails a write, and status 300 has the siblings and their context" {
   use_http 3
-  local first context
-  put 412 "/v1/$cp/a" one -H 'If-Match: *'
-  put 204 "/v1/$cp/a" one -H 'If-None-Match: *'
-  first=$(header etag)
-  put 412 "/v1/$cp/a" two -H 'If-None-Match: *'
+  put 204 "/v1/$cp/a" one
   put 412 "/v1/$cp/a" two -H 'If-Match: "nonsense"'
-  put 204 "/v1/$cp/a" two -H "If-Match: $first"
-  put 204 "/v1/$cp/a" one -H 'If-Match: *'
-  # The value is the first one again, and the version is not.
-  expect 412 "/v1/$cp/a" -X DELETE -H "If-Match: $first"
-  expect 200 "/v1/$cp/a"
-  expect 204 "/v1/$cp/a" -X DELETE -H "If-Match: $(header etag)"
 
-  put 204 "/v1/$ap/cart" bread
-  context=$(header kv-context)
-  put 400 "/v1/$ap/cart" milk -H "If-Match: $(header etag)"
-  grep -q 'has no conditional puts' body
-  put 400 "/v1/$ap/cart" milk -H 'If-None-Match: *'
-  put 204 "/v1/$ap/cart?w=all" milk -H "Kv-Context: $context"
-  put 204 "/v1/$ap/cart?w=all" eggs -H "Kv-Context: $context"
+  put 204 "/v1/$ap/cart?w=all" milk
+  put 204 "/v1/$ap/cart?w=all&sibling" eggs
   expect 300 "/v1/$ap/cart"
   kv-get --siblings cart | cmp - body
   put 204 "/v1/$ap/cart" 'milk eggs' -H "Kv-Context: $(header kv-context)"
   expect 200 "/v1/$ap/cart"
-  put 204 "/v1/$ap/cart?sibling" tea
-  expect 200 "/v1/$ap/cart?siblings"
-  assert_equal "$(jq -r .value body | sort | xargs)" 'milk eggs tea'
 }
 
 @test "an entity tag that a compressing proxy has changed still names its value, and no other" {

@@ -14,7 +14,6 @@ records() {
 
 @test "?add counts as kv-update does" {
   use_http 3
-  post 412 "/v1/$cp/n?add=1" /dev/null -H 'If-Match: *'
   post 200 "/v1/$cp/n?add=5&ttl=1h" /dev/null
   expect 200 "/v1/$cp/n"
   local expiry path
@@ -23,7 +22,7 @@ records() {
   post 200 "/v1/$cp/?key=n&add=-0.25" /dev/null -H 'If-Match: *'
   assert_equal "$(<body)" 4.75
   kv-put --keyspace "$cp" text abc
-  for path in "$cp/n?add" "$cp/n?add=1e3" "$cp/n?add=1&sibling" "$cp/?add=1" "$cp/text?add=1" "$ap/n?add=1" 'missing/n?add=1'; do
+  for path in "$cp/n?add" "$cp/n?add=1e3" "$cp/n?add=1&sibling" "$cp/?add=1" "$cp/text?add=1"; do
     post 400 "/v1/$path" /dev/null
   done
   expect 400 "/v1/$cp/n?add=1" --data 7

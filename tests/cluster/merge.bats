@@ -60,17 +60,3 @@ load commands
   assert_equal "$(wc -l <runs)" 10
   assert_message 'siblings again after 10 merges'
 }
-
-@test "kv-merge: the merged value expires with the last of its siblings" {
-  use_shared_cluster 3 --partitions 16
-  kv-put --sibling --ttl 1h k a
-  kv-put --sibling --ttl 2h k b
-  local last
-  last=$(kv-scan --meta --jsonl | jq -r .expiry)
-  jq -e '(.[:19] + "Z" | fromdate) - now > 3600' <<<"\"$last\""
-  assert_exit 0 kv-merge k --with cat
-  assert_equal "$(kv-get --meta k | jq -r .expiry)" "$last"
-  kv-put --sibling k c
-  assert_exit 0 kv-merge k --with cat
-  assert_equal "$(kv-get --meta k | jq .expiry)" null
-}

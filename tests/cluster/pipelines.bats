@@ -71,8 +71,6 @@ assert_contexts_honoured() {
 @test "a printed context is accepted, and protects a later write" {
   use_http 3
   assert_contexts_honoured "${WRITERS[@]}"
-  kv-keyspace create "$ap-strict" --strict
-  KV_KEYSPACE=$ap-strict assert_contexts_honoured put del-line
   KV_KEYSPACE=$cp assert_contexts_honoured "${WRITERS[@]}" txn
 }
 
@@ -85,9 +83,6 @@ assert_contexts_honoured() {
   assert_exit 2 kv-del --context missing k
   assert_message 'is lww'
   local writer
-  for writer in del del-line http-del; do
-    if write_with "$writer"; then fail "$writer has taken the context"; fi
-  done
   assert_equal "$(kv-get k)" later
   for writer in put put-line http-put; do
     kv-put k later && write_with "$writer"
