@@ -122,7 +122,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 
 ; include strict
 
-*--keyspace* _NAME_
+*-k*, *--keyspace* _NAME_
 	Restore a dump into this keyspace. With *--from*, restore only this keyspace, and no clients. *KV_KEYSPACE* and kv.toml do not
 	apply.
 
