@@ -55,10 +55,16 @@ bool AdviceFollower::follow_until_settled() {
   const Instant begin = cluster_.scheduler().now();
   std::string advice;
   unsigned refusals = 0;
+  bool has_let_reports_end = false;
   while (cluster_.scheduler().now() < begin + kAdviceLimit) {
     const std::string before = std::exchange(advice, read_advice());
     if (advice.empty() && missing_for_settling().empty()) {
       if (!read_advice().empty()) continue;
+      // A daemon reports a wrong address for twelve seconds after it has last met one.
+      if (health_of(status_).code != ExitCode::done && !std::exchange(has_let_reports_end, true)) {
+        cluster_.run_for(13s);
+        continue;
+      }
       const Health health = health_of(status_);
       if (health.code != ExitCode::done) cluster_.history().violation("unhealthy: " + health.line);
       return health.code == ExitCode::done;
