@@ -146,7 +146,8 @@ undeclared key too many, only that call fails.
 At one gateway, no two scripts get the same microsecond from TIME. If the clocks of the gateways agree, a script never gets an earlier
 time than a script whose writes it reads. A script that builds key names from TIME needs more round trips, and may wait a few
 milliseconds before it commits. If such a script, or one that names keys after a counter, competes for one key at several gateways, it
-gets much slower, and may get TRYAGAIN. Declare its keys, or keep its entries in a sorted set.
+gets much slower, and may get TRYAGAIN. Declare its keys, or keep its entries in a sorted set. For such a script, TIME stops
+advancing after 10,000 calls.
 
 The language is Lua 5.1, with the libraries of Redis 7.0. These differences are known:
 

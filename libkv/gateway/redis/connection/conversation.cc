@@ -142,9 +142,11 @@ bool Conversation::is_behind_closed_connection() {
     self->awaits_wake_ = false;
     self->wake_();
   };
+  // With other commands it could form a run, and join a transaction that is further ahead.
+  const bool joins_queue = next_footprint_.is_plain_write && slots_.empty() && unparsed() == 0;
   return awaits_wake_ = shared_.closed->blocks(
              next_footprint_, std::min(closes_before_next_, own_close_.value_or(UINT64_MAX)),
-             next_footprint_.is_plain_write && slots_.empty(), wake);
+             joins_queue, wake);
 }
 
 // Input and output.

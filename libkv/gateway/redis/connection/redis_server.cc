@@ -155,7 +155,7 @@ void RedisServer::begin_stop() {
   while (!handshakes_.empty()) close(*handshakes_.begin());
   stop_at_ = shared_.link.now() + shared_.settings.timeout + 1s;
   for (auto& [id, connection] : connections_) {
-    connection.conversation->stop();
+    if (!connection.has_closed) connection.conversation->stop();
     wake(id);
   }
 }

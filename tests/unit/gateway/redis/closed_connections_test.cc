@@ -127,6 +127,22 @@ TEST_F(ClosedConnectionsTest, LoneWritesToOneKeyShareTheirPutsAndKeepTheirOrder)
   EXPECT_EQ(shared_.queues.counters().puts, 1U);
 }
 
+TEST_F(ClosedConnectionsTest, APipelineDoesNotPassALoneWriteByJoiningAnEarlierTransaction) {
+  std::string rest;
+  for (int i = 0; i < 100; ++i) rest += std::format("set x{} v\n", i);
+  const auto open = [this](const std::string& lines) {
+    const auto each = closed_.emplace_back(std::make_shared<Conversation>(shared_, ++ids_, [] {}));
+    each->receive(lines);
+    each->advance();
+    shared_.advance();
+    return each;
+  };
+  for (int i = 0; i < 2; ++i) open("get k\n" + rest);
+  open("set k old\n")->end_input();
+  run_later("set k new\n" + rest + "ping");
+  EXPECT_EQ(cluster_.values["k"], "new");
+}
+
 TEST_F(ClosedConnectionsTest, ACommandWaitsNoLongerThanTheTimeout) {
   abandon("set k v");
   send("del k");
