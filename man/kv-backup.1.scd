@@ -62,6 +62,9 @@ read such a backup warn. They also warn if a backup is too old to record whether
 If a partition has no readable replica, or the keyspace is emptied or recreated meanwhile, *kv-backup* saves only the other
 keyspaces, and fails. The backup records what it lacks. Dropped and excluded keyspaces are recorded too, but are not failures.
 
+A keyspace whose restore is unfinished (*kv-restore*(1)) is left out in the same way, with exit 3, so *--keep* retains its earlier
+backups. Finish the restore, or set the keyspace's size limit with *kv-keyspace alter*.
+
 # CHOOSING A BACKUP
 
 A backup's name is a serial number and its UTC start time, such as _000012-20261226T020000Z_.
@@ -72,6 +75,7 @@ skipped.
 
 The commands exit 2, and you must name one backup, in these cases:
 
+- The newest backup was made during an unfinished restore of a wanted keyspace, and an earlier one has that keyspace.
 - The directory has backups of several clusters. Use a new one when the cluster gets a new id (*kv-recover*(1)).
 - The order is uncertain.
 - The newest backup lacks the requested keyspace, which was unreadable or dropped.

@@ -22,8 +22,9 @@ A dump holds only the keys, in byte order, with their siblings and expiry times,
 *kv-backup*(1) also saves settings. The format is binary and checksummed (*kv-format*(5)), and is never written to a terminal.
 An empty output file, as after *>*, is made private to its owner.
 
-*kv-dump* exits 3 if the dump cannot be complete, as *kv-backup*(1) defines it. A complete dump keeps each transaction atomic, also
-with *--prefix*. With *--r* or *--sloppy*, an incomplete dump is marked, and exits 0 with a warning. Do not replace a good dump
+*kv-dump* exits 3 if the dump cannot be complete, as *kv-backup*(1) defines it, or if a restore of the keyspace is
+unfinished (*kv-restore*(1)). A complete dump keeps each transaction atomic, also with *--prefix*.
+With *--r* or *--sloppy*, an incomplete dump is marked, and exits 0 with a warning. Do not replace a good dump
 with it. A key that exists throughout is included exactly once.
 
 *kv-dump* needs the role _read_, and about 100 MiB of memory. It first copies a cp keyspace into *TMPDIR*, or _/tmp_, and writes

@@ -59,8 +59,13 @@ keyspace gets as many replicas as the hosts allow, up to 3, also when hosts join
 Protection is never removed, and *the read-only flag is not restored*. A read-only keyspace stops the restore before any change.
 An existing size limit applies to the restore, and is never lowered or removed.
 
-A keyspace without a size limit gets the backup's limit after its keys, because they may exceed it. Until then, its limit is
-65536TiB. A repeated restore recognizes an unfinished keyspace by that value, and gives it the backup's limit and protection.
+A keyspace that is new or empty has the size limit 65536TiB until all its keys are restored. This marks it as *unfinished*:
+*kv-backup* and *kv-dump* exit 3 for it, and a repeated restore completes it. It then gets the backup's limit, which its keys may
+exceed, or none. A limit that you set meanwhile stays, and removes the mark. To give up a restore and accept the keys as they are,
+run *kv-keyspace alter* _NAME_ *--bytes-max* _SIZE_, with 0 for no limit.
+
+A keyspace that already has a size limit cannot carry the mark, and one that has keys carries it only while *--restore-settings*
+is giving it a limit. Make no backup during a restore into such a keyspace.
 
 ## Clients
 
@@ -114,6 +119,7 @@ disputed or unknown, the restore exits 3 at the first expiry. Times up to a seco
 ; include resume
 
 	With *--from*, each keyspace uses _FILE.KEYSPACE.keys_, an empty keyspace starts again, and every failed key is retried.
+	If the backup is not the one with which the restore began, the command names that one and exits 2.
 
 *--keep-position*
 	Keep the files of *--resume* when nothing is left to resume.

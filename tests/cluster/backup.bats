@@ -115,6 +115,62 @@ is_writing() {
   assert_equal "$(kv-scan --keys)" $'a\nb'
 }
 
+@test "an unfinished restore is not saved, chosen or resumed as if it were complete" {
+  start_cluster 1 --partitions 4 --set value_bytes_max=3000
+  kv-keyspace create shop
+  kv-put --keyspace shop a small
+  head -c 2000 /dev/zero | kv-put --keyspace shop b
+  kv-backup backups >good
+  kv-backup others >other
+  kv-keyspace drop shop --yes
+  # The restore stores only the small value.
+  kv-cluster stop 1
+  sed -i '/value_bytes_max/s/3000/1000/' "$KV_CLUSTER_DIR"/member-1/kv.toml
+  kv-cluster start 1
+  kv-wait --ready
+  assert_exit 2 kv-restore --from backups --resume progress --yes
+  assert_equal "$(grep -c -- --yes err)" 0
+
+  assert_exit 3 kv-dump --keyspace shop
+  assert_message 'kv-keyspace alter shop --bytes-max'
+  assert_exit 3 kv-backup backups --keep 1
+  grep -q 'restore of keyspace shop is unfinished' err
+  kv-backup --verify "$(<good)"
+  assert_exit 2 kv-restore --from backups --yes
+  assert_message "$(<good)"
+  assert_exit 2 kv-restore --from others --resume progress --yes
+  assert_message "$(<good), not with $(<other)"
+  assert_exit 2 kv-restore --from "$(<good)/shop.dump"
+  assert_message "<$(<good)/shop.dump"
+
+  kv-cluster stop 1
+  sed -i '/value_bytes_max/d' "$KV_CLUSTER_DIR"/member-1/kv.toml
+  kv-cluster start 1
+  kv-wait --ready
+  kv-restore --from "$(<good)" --resume progress --yes
+  assert_equal "$(kv-scan --keyspace shop --count) $(echo progress*)" '2 progress*'
+  kv-keyspace show shop --json | jq -e '(.bytes_max // 0) == 0'
+  kv-backup backups
+}
+
+@test "a restore keeps a size limit that is set while it runs" {
+  start_cluster 1 --partitions 4
+  kv-keyspace create shop --bytes-max 1GiB
+  kv-put --keyspace shop a 1
+  kv-backup backups
+  kv-keyspace drop shop --yes
+  # The restore waits for a reader of this file, after it has created the keyspace and before its keys.
+  mkfifo progress.shop.keys.from.new
+  kv-restore --from backups --keyspace shop --resume progress 3>&- &
+  local restore=$!
+  await 30 kv-keyspace show shop
+  kv-keyspace alter shop --bytes-max 5GiB
+  cat progress.shop.keys.from.new
+  wait "$restore"
+  assert_equal "$(kv-get --keyspace shop a)" 1
+  kv-keyspace show shop --json | jq -e '.bytes_max == 5368709120'
+}
+
 @test "one keyspace is restored alone, and never into one of another kind that has keys" {
   start_cluster 1 --partitions 4
   fill_cluster

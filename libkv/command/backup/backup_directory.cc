@@ -12,6 +12,7 @@
 #include "libkv/cli/message.h"
 #include "libkv/cli/time_argument.h"
 #include "libkv/cli/units.h"
+#include "libkv/command/backup/restore_mark.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/shown_record.h"
 
@@ -77,7 +78,8 @@ bool omits_on_purpose(const ListedBackup& listed, const std::string& keyspace) {
 
 const ListedBackup* newest_with(const BackupList& all, const std::string& keyspace) {
   const auto found = std::ranges::find_if(all, [&](const ListedBackup& each) {
-    return each.backup && each.backup->saved.contains(keyspace);
+    return each.backup && each.backup->saved.contains(keyspace) &&
+           !is_being_restored(each.backup->map.keyspace(keyspace));
   });
   return found != all.end() ? &*found : nullptr;
 }
@@ -89,6 +91,22 @@ std::unexpected<Error> newest_lacks(const BackupList& all, const std::string& ke
                   (earlier != nullptr
                        ? ": name a backup with --from; the last one that has it is " + earlier->path
                        : ""));
+}
+
+/// A restore that is repeated must not take a backup of its own unfinished work. An older one is
+/// not chosen silently either, because it may be much older for the other keyspaces.
+Status check_no_unfinished_restore(const BackupQuery& query, const BackupList& all) {
+  const ListedBackup& newest = all.front();
+  for (const Keyspace& keyspace : newest.backup->map.keyspaces) {
+    const bool is_wanted = query.needs_all || query.keyspace == keyspace.name;
+    if (!is_wanted || !is_being_restored(&keyspace)) continue;
+    if (const ListedBackup* earlier = newest_with(all, keyspace.name))
+      return fail(
+          ErrorKind::invalid,
+          newest.path + " was made during an unfinished restore of keyspace " + keyspace.name +
+              ": name a backup with --from; the last one before that restore is " + earlier->path);
+  }
+  return {};
 }
 
 Status keep_as_of(const BackupQuery& query, BackupList* all) {
@@ -140,6 +158,7 @@ Result<Backup> find_backup(const BackupQuery& query) {
     std::erase_if(
         all, [&](const ListedBackup& each) { return omits_on_purpose(each, *query.keyspace); });
   KV_TRY(check_newest_is_certain(query.path, all));
+  KV_TRY(check_no_unfinished_restore(query, all));
   Backup& newest = *all.front().backup;
   if (query.keyspace && !newest.saved.contains(*query.keyspace))
     return newest_lacks(all, *query.keyspace);

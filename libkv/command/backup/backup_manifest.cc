@@ -8,6 +8,7 @@
 #include "libkv/base/hash.h"
 #include "libkv/cli/time_argument.h"
 #include "libkv/codec/map_codec.h"
+#include "libkv/command/backup/restore_mark.h"
 #include "libkv/command/context_file.h"
 #include "libkv/command/keys/shown_record.h"
 
@@ -91,8 +92,10 @@ void warn_if_incomplete(const Backup& backup, const Messages& messages,
   for (const auto& [name, saved] : backup.saved) {
     if (only.value_or(name) != name) continue;
     if (saved.may_lack_writes)
-      messages.say("warning: keyspace " + name + " in " + backup.path +
-                   " is incomplete: it may lack writes of members that could not be read");
+      messages.say("warning: keyspace " + name + " in " + backup.path + " is incomplete: " +
+                   (is_being_restored(backup.map.keyspace(name))
+                        ? "it was saved during an unfinished restore"
+                        : "it may lack writes of members that could not be read"));
     if (saved.is_unchecked)
       messages.say("warning: keyspace " + name + " in " + backup.path +
                    " may lack hints: it was read through a coordinator of an earlier release");
@@ -181,6 +184,8 @@ Result<Backup> read_backup(const std::string& path) {
   for (auto& [name, saved] : backup.saved) {
     if (backup.map.keyspace(name) == nullptr) return corrupt("/MANIFEST is malformed");
     if (saved.files.empty()) saved.files.emplace_back();
+    // Version 0.7.0 does not know the mark, and saves such a keyspace as complete.
+    saved.may_lack_writes |= is_being_restored(backup.map.keyspace(name));
   }
   return backup;
 }

@@ -8,6 +8,7 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/backup/backup_chain.h"
 #include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/restore_mark.h"
 #include "libkv/command/backup/save_keyspace.h"
 #include "libkv/command/file_mode.h"
 #include "libkv/command/keys/scan_command.h"
@@ -25,11 +26,13 @@ Result<Keyspace> keyspace_to_dump(Session& session) {
   KV_ASSIGN(const Report all, list_keyspaces(session.client(), session.clock(), settings.timeout));
   const Result<Report> found = keyspace_of(all, settings.keyspace);
   if (!found) return fail(missing_keyspace(settings.keyspace));
-  return Keyspace{
+  Keyspace keyspace{
       .id = static_cast<KeyspaceId>(number_at(*found, {"id"})),
       .name = settings.keyspace,
       .kind = text_at(*found, {"kind"}) == "cp" ? KeyspaceKind::cp : KeyspaceKind::ap,
       .groups = {text_at(*found, {"group_by"}), number_at(*found, {"group_fields"}, 1)}};
+  keyspace.bytes_max = number_at(*found, {"bytes_max"});
+  return keyspace;
 }
 
 Result<SavedFile> stream_keys(Session& session, const LiveScanOptions& scan, DumpWriter& writer,
@@ -75,6 +78,8 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
                               const Messages& messages) {
   KV_ASSIGN(Session session, Session::open(flags));
   KV_ASSIGN(const Keyspace keyspace, keyspace_to_dump(session));
+  const Error unfinished{ErrorKind::unavailable, unfinished_restore_text(keyspace.name)};
+  if (is_being_restored(&keyspace) && !options.scan.accepts_gaps()) return fail(unfinished);
   Output output;
   DumpWriter writer(output);
   Result<SavedFile> dumped = keyspace.kind == KeyspaceKind::cp
@@ -85,6 +90,12 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
       dumped.error().what +=
           "; kv-status names the cure, and --sloppy --r 1 dumps what can be read";
     return fail(dumped.error());
+  }
+  // A restore may also have begun during the scan.
+  KV_ASSIGN(const Keyspace after, keyspace_to_dump(session));
+  if (is_being_restored(&keyspace) || is_being_restored(&after)) {
+    if (!options.scan.accepts_gaps()) return fail(unfinished);
+    dumped->gap += (dumped->gap.empty() ? "" : "; ") + unfinished.what;
   }
   KV_TRY(writer.finish(!dumped->gap.empty()));
   if (!dumped->gap.empty()) messages.say("warning: the dump is incomplete: " + dumped->gap);

@@ -9,6 +9,7 @@
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/backup/backup_retention.h"
 #include "libkv/command/backup/backup_store.h"
+#include "libkv/command/backup/restore_mark.h"
 #include "libkv/command/backup/save_keyspace.h"
 #include "libkv/command/outcome.h"
 
@@ -85,6 +86,7 @@ class BackupRun {
   bool can_be_complete(const ClusterMap& map) {
     return std::ranges::all_of(map.keyspaces, [this](const Keyspace& keyspace) {
       if (!options_.is_chosen(keyspace.name)) return true;
+      if (is_being_restored(&keyspace)) return false;
       session_.use_keyspace(keyspace.name);
       LiveKeys keys(session_, {.shows_progress = false});
       return keys.next() && (keyspace.kind == KeyspaceKind::cp || !keys.scan().is_unchecked());
@@ -142,6 +144,10 @@ class BackupRun {
   /// Fails only for what would also prevent the backup of the other keyspaces.
   Status save_or_omit(const Keyspace& keyspace) {
     const std::string& name = keyspace.name;
+    if (is_being_restored(&keyspace)) {
+      note_unfinished(name);
+      return {};
+    }
     Status saved = save(keyspace);
     const ExitCode code = saved ? ExitCode::done : exit_code_of(saved.error().kind);
     if (code == ExitCode::local || code == ExitCode::denied) return saved;
@@ -149,6 +155,8 @@ class BackupRun {
     const Keyspace* now = after ? after->map.keyspace(name) : &keyspace;
     if (now != nullptr && now->id != keyspace.id) {
       note_failure(name, {ErrorKind::unavailable, "it was emptied or recreated meanwhile"});
+    } else if (is_being_restored(now)) {
+      note_unfinished(name);
     } else if (now == nullptr && !saved) {
       omit(name, Omission::dropped);
       inform("keyspace " + name + " was dropped meanwhile, and is not in the backup");
@@ -161,6 +169,11 @@ class BackupRun {
   void note_failure(const std::string& name, const Error& error) {
     omit(name, Omission::failed);
     failures_[name] = error;
+  }
+
+  /// Its keys are not saved at all, because they would stand in for the backup that has them all.
+  void note_unfinished(const std::string& name) {
+    note_failure(name, {ErrorKind::unavailable, unfinished_restore_text(name)});
   }
 
   void omit(const std::string& name, Omission why) {

@@ -1,7 +1,8 @@
 #include "libkv/command/backup/restore_backup.h"
 
 #include <algorithm>
-#include <cstdio>
+#include <filesystem>
+#include <fstream>
 
 #include "libkv/base/contains.h"
 #include "libkv/cli/units.h"
@@ -9,6 +10,7 @@
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/backup/backup_chain.h"
 #include "libkv/command/backup/backup_directory.h"
+#include "libkv/command/backup/restore_mark.h"
 #include "libkv/command/backup/restore_plan.h"
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/bulk/resume_file.h"
@@ -18,27 +20,21 @@ namespace kv {
 
 namespace {
 
-/// A backup's keys may exceed its size limit, so a keyspace gets that limit after them. Until then
-/// it has this one, which refuses nothing. It tells a repeated restore that the keyspace is still
-/// to get its limit and its protection, although it has keys. In the map: never change.
-constexpr uint64_t kRestoringBytesMax = uint64_t{1} << 56;
-
 /// Plans the protection and the size limit. Neither is ever removed or lowered.
 void plan_guards(const Keyspace& saved, const Keyspace* there, bool gets_settings,
                  KeyspaceStep* step) {
-  const bool is_unfinished = there != nullptr && there->bytes_max == kRestoringBytesMax;
+  const bool is_unfinished = is_being_restored(there);
   const bool gets_guards = gets_settings || is_unfinished;
   step->protects = saved.is_protected && gets_guards && (there == nullptr || !there->is_protected);
   if (step->protects) step->text += "; it becomes protected";
-  const uint64_t present = there != nullptr && !is_unfinished ? there->bytes_max : 0;
-  const uint64_t limit = gets_guards ? std::max(present, saved.bytes_max) : present;
+  const uint64_t present = chosen_bytes_max(there), saved_limit = chosen_bytes_max(&saved);
+  const uint64_t limit = gets_guards ? std::max(present, saved_limit) : present;
   step->final_bytes_max = limit;
-  step->interim_bytes_max = present == 0 && limit != 0 ? kRestoringBytesMax : limit;
-  // Protection takes a second change of the map, and the restore may be interrupted before that.
-  step->wanted.bytes_max =
-      limit == 0 && step->protects ? kRestoringBytesMax : step->interim_bytes_max;
-  if (limit == 0 && saved.bytes_max != 0)
-    step->text += "; it does not get the backup's size limit of " + format_size(saved.bytes_max);
+  // The mark takes the place of a limit, so a keyspace that has one cannot carry it.
+  const bool is_marked = present == 0 && (!step->has_keys || is_unfinished || limit != 0);
+  step->wanted.bytes_max = is_marked ? kRestoringBytesMax : limit;
+  if (limit == 0 && saved_limit != 0)
+    step->text += "; it does not get the backup's size limit of " + format_size(saved_limit);
   if (limit != present) step->text += "; its size limit becomes " + format_size(limit);
   if (present != 0)
     step->text += "; its size limit of " + format_size(limit) + " applies to the restore";
@@ -62,9 +58,9 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     step.has_keys = !is_empty;
     const bool gets_settings = is_empty || options.restores_settings;
     const bool differs = step.action == KeyspaceStep::Action::alter ||
-                         (there != nullptr && there->bytes_max != kRestoringBytesMax &&
+                         (there != nullptr && !is_being_restored(there) &&
                           ((keyspace.is_protected && !there->is_protected) ||
-                           keyspace.bytes_max > there->bytes_max));
+                           chosen_bytes_max(&keyspace) > there->bytes_max));
     if (!gets_settings && differs) {
       step.action = KeyspaceStep::Action::keep;
       step.text = "keyspace " + keyspace.name + " has keys, and keeps its settings" +
@@ -76,6 +72,26 @@ Result<std::vector<KeyspaceStep>> plan_keyspaces(Session& session, const Backup&
     steps.push_back(std::move(step));
   }
   return steps;
+}
+
+/// Changes the size limit only if it is still `from`, because an admin may have set another.
+Status replace_size_limit(Session& session, const std::string& name, uint64_t from, uint64_t to,
+                          const Messages& messages) {
+  if (from == to) return {};
+  std::optional<uint64_t> other;
+  const auto replace = [&](const ClusterMap& map) -> Result<ClusterMap> {
+    const Keyspace* keyspace = map.keyspace(name);
+    if (keyspace == nullptr || keyspace->bytes_max == from)
+      return with_changed_keyspace(map, name, {.bytes_max = to});
+    other = keyspace->bytes_max;
+    return fail(ErrorKind::conflict, "the size limit has changed");
+  };
+  KV_ASSIGN(HeldMap held, held_map(session));
+  const Result<MapChanged> changed = change_map(session, std::move(held), messages, replace);
+  if (!changed && !other) return fail(changed.error());
+  if (other.value_or(to) != to)
+    messages.say("the size limit of keyspace " + name + " was changed meanwhile, and stays so");
+  return {};
 }
 
 Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& present,
@@ -96,14 +112,65 @@ Status take_step(Session& session, const KeyspaceStep& step, const ClusterMap& p
   if (creates)
     KV_TRY(create_keyspace(session.client(), session.clock(), step.wanted,
                            session.settings().timeout, messages));
-  KeyspaceChange guards;
-  if (step.protects) guards.is_protected = true;
-  if (step.interim_bytes_max !=
-      (creates ? step.wanted.bytes_max : present.keyspace(name)->bytes_max))
-    guards.bytes_max = step.interim_bytes_max;
-  if (!guards.is_empty()) KV_TRY(change_keyspace(session, name, guards, messages));
+  if (!creates)
+    KV_TRY(replace_size_limit(session, name, present.keyspace(name)->bytes_max,
+                              step.wanted.bytes_max, messages));
+  if (step.protects) KV_TRY(change_keyspace(session, name, {.is_protected = true}, messages));
   return {};
 }
+
+/// The files of --resume for one keyspace: its position, and the backup to which that belongs.
+class KeyspacePosition {
+ public:
+  KeyspacePosition(const std::string& resume, const std::string& keyspace)
+      : path_(resume + "." + keyspace + ".keys"), origin_path_(path_ + ".from") {}
+
+  const std::string& path() const { return path_; }
+
+  /// Two backups can begin with the same keys, so the position's own checksum does not suffice.
+  Status check_origin(const Backup& backup) const {
+    std::ifstream file(origin_path_);
+    std::string identity, place;
+    std::error_code error;
+    if (!std::filesystem::exists(path_, error) || !std::getline(file, identity) ||
+        !std::getline(file, place) || identity == identity_of(backup))
+      return {};
+    return fail(ErrorKind::invalid,
+                "this restore began with the backup " + place + ", not with " + backup.path +
+                    ", so nothing was done: give that backup to --from, or remove " + path_ +
+                    " to start again");
+  }
+
+  Status save_origin(const Backup& backup) const {
+    std::error_code error;
+    const std::string temporary = origin_path_ + ".new";
+    std::ofstream file(temporary);
+    file << identity_of(backup) << '\n'
+         << std::filesystem::absolute(backup.path, error).string() << '\n';
+    file.close();
+    if (file) std::filesystem::rename(temporary, origin_path_, error);
+    if (file && !error) return {};
+    return fail(ErrorKind::io,
+                origin_path_ + ": cannot be written: give --resume a file in a writable directory");
+  }
+
+  Status remove() const {
+    KV_TRY(ResumeFile::remove(path_));
+    // Without a position, this file has no effect.
+    std::error_code ignored;
+    std::filesystem::remove(origin_path_, ignored);
+    return {};
+  }
+
+ private:
+  /// It stays the same if the backup is moved or copied.
+  static std::string identity_of(const Backup& backup) {
+    return backup.map.cluster.to_hex() + " " +
+           std::to_string(backup.time.time_since_epoch().count());
+  }
+
+  const std::string path_, origin_path_;
+};
 
 /// A client may be limited to a keyspace that was dropped before the backup, so this does not check
 /// the names, as with_client() would.
@@ -165,6 +232,9 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
   KV_ASSIGN(const Backup backup, find_backup({*options.from, options.as_of, only, !only}));
   KV_ASSIGN(const HeldMap held, held_map(session));
   KV_ASSIGN(const auto steps, plan_keyspaces(session, backup, held.map, only, options));
+  for (const KeyspaceStep& step : steps)
+    if (options.resume && step.has_keys)
+      KV_TRY(KeyspacePosition(*options.resume, step.wanted.name).check_origin(backup));
   const ClientSteps clients = only ? ClientSteps() : plan_clients(backup.map, held.map);
   std::string plan = backup_title(backup) + ":\n";
   for (const KeyspaceStep& step : steps)
@@ -205,24 +275,27 @@ Result<ExitCode> restore_backup(Session& session, const RestoreOptions& options,
     const Result<bool> is_empty = has_no_keys(session);
     own.is_into_empty = is_empty.value_or(false);
     if (own.resume) {
-      *own.resume += "." + name + ".keys";
+      const KeyspacePosition position(*options.resume, name);
+      own.resume = position.path();
       KV_TRY(is_empty);  // A position holds only if the keyspace has keys.
-      if (*is_empty) KV_TRY(ResumeFile::remove(*own.resume));
+      if (*is_empty) KV_TRY(position.remove());
+      KV_TRY(position.save_origin(backup));
     }
     KV_ASSIGN(const auto keys, open_chain(backup, name));
     const ExitCode restored = restore_keys(session, *keys, own, messages);
-    if (restored == ExitCode::done && step.final_bytes_max != step.interim_bytes_max)
-      KV_TRY(change_keyspace(session, name, {.bytes_max = step.final_bytes_max}, messages));
+    if (restored == ExitCode::done)
+      KV_TRY(
+          replace_size_limit(session, name, step.wanted.bytes_max, step.final_bytes_max, messages));
     code = combine(code, restored);
   }
   // Clients come last, so that none takes a keyspace that is half restored for the truth.
   if (code == ExitCode::done) KV_TRY(add_clients(session, clients.added, backup.map, messages));
   if (code == ExitCode::done && options.resume && !options.keeps_position)
     for (const KeyspaceStep& step : steps)
-      KV_TRY(ResumeFile::remove(*options.resume + "." + step.wanted.name + ".keys"));
+      KV_TRY(KeyspacePosition(*options.resume, step.wanted.name).remove());
   if (code != ExitCode::done)
     messages.say(incomplete_restore_text(code) +
-                 std::string(only || options.keep_existing ? "" : ", with --yes"));
+                 std::string(only || options.keep_existing || options.yes ? "" : ", with --yes"));
   return combine(code, report_gaps(backup, only, messages));
 }
 

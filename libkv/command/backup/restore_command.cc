@@ -1,5 +1,7 @@
 #include "libkv/command/backup/restore_command.h"
 
+#include <filesystem>
+
 #include <unistd.h>
 
 #include "libkv/base/contains.h"
@@ -13,6 +15,10 @@ namespace {
 
 Status check_restore_options(const RestoreOptions& options, const ClientFlags& flags) {
   const auto usage = [](const char* what) { return fail(ErrorKind::invalid, what); };
+  if (std::error_code error; options.from && std::filesystem::is_regular_file(*options.from, error))
+    return fail(ErrorKind::invalid,
+                *options.from + " is a file, but --from needs a directory of kv-backup: " +
+                    "restore a dump with kv-restore --keyspace NAME <" + *options.from);
   if (options.dry_run && !options.from) return usage("--dry-run needs --from");
   if ((options.as_of || options.is_range()) && !options.from)
     return usage("--as-of, --key, --prefix and --exact need --from");

@@ -295,11 +295,14 @@ class Restore {
   void stop(const Restored& key) {
     if (!std::exchange(lacks_keyspace_, true)) {
       progress_.clear();
-      const Error error{
-          ErrorKind::invalid,
-          "no keyspace " + printable(session_.settings().keyspace) +
-              ": create it with the --kind, --ttl and --group-by of the original, because a dump "
-              "does not record them; only kv-restore --from creates keyspaces"};
+      const std::string name = printable(session_.settings().keyspace);
+      const Error error{ErrorKind::invalid,
+                        options_.from
+                            ? "keyspace " + name + " was dropped during the restore"
+                            : "no keyspace " + name +
+                                  ": create it with the --kind, --ttl and --group-by of the "
+                                  "original, because a dump "
+                                  "does not record them; only kv-restore --from creates keyspaces"};
       code_ = combine(code_, tell_failure(messages_, error));
     }
     ++figures_.refused;

@@ -21,8 +21,8 @@ struct KeyspaceStep {
   KeyspaceChange change;
   bool has_keys = false;
   bool protects = false;  ///< The keyspace gets the protection that it had.
-  /// Its size limit while the keys are restored, and afterwards. 0: none.
-  uint64_t interim_bytes_max = 0, final_bytes_max = 0;
+  /// Its size limit after the keys, or 0 for none. Until then it has that of `wanted`.
+  uint64_t final_bytes_max = 0;
   std::string text;  ///< What happens, and what will differ from the backup.
 };
 
