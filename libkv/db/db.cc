@@ -98,11 +98,10 @@ Result<bool> visit_page(const msg::ScanDone& page, const Db::ScanOptions& option
 /// Runs `change` on the snapshot's values, and returns the transaction that stores its edits.
 Result<std::vector<msg::TxnKey>> edits_of(const std::vector<msg::KeyRecord>& snapshot,
                                           const std::function<Status(Db::Values&)>& change,
-                                          const ExpiryOptions& expiry) {
+                                          const ExpiryOptions& expiry, WallTime now) {
   Db::Values values;
   for (const msg::KeyRecord& row : snapshot) values.emplace(row.key.view(), only_value(row.record));
   KV_TRY(change(values));
-  const WallTime now = SystemClock().wall();
   std::vector<msg::TxnKey> edits;
   for (const msg::KeyRecord& row : snapshot) {
     const auto entry = values.extract(std::string(row.key.view()));
@@ -240,6 +239,29 @@ class Db::Call {
     return std::move(done.records);
   }
 
+  /// Returns a recent reading of the cluster's time. The question needs a connection of its own.
+  Result<WallTime> cluster_time() const {
+    const std::vector<Endpoint> endpoints = client_.client().contacts()->endpoints();
+    SystemClock clock;
+    Client asker({.endpoints = endpoints, .keys = client_.client().keys()}, clock,
+                 system_entropy());
+    const Duration share = db_.shared_->timeout / std::ssize(endpoints);
+    std::string why;
+    for (const Endpoint& endpoint : endpoints) {
+      const Result<msg::Told> told = asker.ask(endpoint, "cluster", Report(), share);
+      if (!told || told->answer != Answer::ok) {
+        why = told ? error_of(told->answer, told->detail).what : told.error().what;
+        continue;
+      }
+      const Report* field = told->report.find("cluster_time");
+      const uint64_t time = field != nullptr ? field->as_unsigned().value_or(0) : 0;
+      if (time != 0) return wall_time_of(static_cast<int64_t>(time));
+      why = "it is disputed";
+    }
+    return fail(ErrorKind::unavailable, "the ttl needs the cluster's time, which is unknown (" +
+                                            why + "), so nothing was stored: see kv-status");
+  }
+
  private:
   Status check_keyspace(Answer answer, const std::string& detail) const {
     if (lacks_keyspace(answer, detail)) return fail(missing_keyspace(db_.keyspace_));
@@ -366,8 +388,11 @@ Status Db::transact(const std::vector<std::string>& keys,
   ConflictPause pause = call.conflict_pause();
   do {
     KV_ASSIGN(const auto snapshot, call.transact(read));
+    const bool needs_time = std::ranges::any_of(
+        snapshot, [&](const msg::KeyRecord& row) { return needs_cluster_time(row, expiry); });
+    KV_ASSIGN(const WallTime now, needs_time ? call.cluster_time() : WallTime());
     auto commit = call.request<msg::ClientTxn>();
-    KV_ASSIGN(commit.keys, edits_of(snapshot, change, expiry));
+    KV_ASSIGN(commit.keys, edits_of(snapshot, change, expiry, now));
     if (!writes(commit)) return {};
     const auto committed = call.transact(std::move(commit));
     if (committed) return {};

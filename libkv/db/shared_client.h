@@ -40,7 +40,7 @@ class SharedClient {
   ClientReply run(ClientMessage request);
   /// The same for a batch, through a pipeline.
   void run_many(Batch batch);
-  /// Other threads may call only its now() and sleep().
+  /// Other threads may call only its now(), sleep(), contacts() and keys().
   const Client& client() const { return client_; }
 
  private:

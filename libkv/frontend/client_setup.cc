@@ -50,7 +50,7 @@ Status check_overridden_key(const ClientSettings& settings, const CurveKeys& use
   };
   if (std::ranges::any_of(server_keys(used), is_of_file)) return {};
   return fail(ErrorKind::invalid,
-              "KV_ENDPOINT and KV_KEY_FILE may not name the cluster whose key is in " +
+              "KV_ENDPOINT and KV_KEY_FILE might not name the cluster whose key is in " +
                   settings.file +
                   ": unset both to use the file, or set KV_CONFIG=/dev/null to use the variables");
 }

@@ -22,16 +22,24 @@ void require_unchanged(const Record& read, Write* write) {
 /// Returns true if the options would make the stored value expire later than it does.
 inline bool extends_expiry(const ExpiryOptions& options, const Sibling& stored, WallTime now) {
   if (!stored.expiry || !options.is_set()) return false;
-  // The value's timestamp is in the cluster's past, even if `now` comes from a slow clock.
+  // The value's timestamp is in the cluster's past.
   return options.never ||
          *stored.expiry <= std::max(now, stored.timestamp) +
                                std::chrono::ceil<std::chrono::microseconds>(*options.ttl);
 }
 
+/// Returns true if change_of_snapshot() may depend on `now`. It does not if the ttl is at least as
+/// long as the one with which the value was written.
+inline bool needs_cluster_time(const msg::KeyRecord& read, const ExpiryOptions& options) {
+  return options.ttl && std::ranges::any_of(read.record.siblings, [&](const Sibling& stored) {
+           return stored.expiry && !extends_expiry(options, stored, WallTime());
+         });
+}
+
 /// Returns the part of a transaction that gives the key `value`, or deletes it if there is none.
 /// If the value stays the same, the key may be one that the caller only reads. So it is written
-/// only to move its expiry later, and otherwise checked. `now` estimates the cluster's time, and
-/// matters only with a ttl.
+/// only to move its expiry later, and otherwise checked. `now` must not be ahead of the
+/// cluster's time, or an expiry could be shortened.
 inline msg::TxnKey change_of_snapshot(const msg::KeyRecord& read, std::optional<std::string> value,
                                       const ExpiryOptions& expiry, WallTime now) {
   const bool exists = !read.record.siblings.empty();

@@ -171,6 +171,18 @@ expiries() {
     jq -se --arg limit "$(date -ud '999 days' +%F)" '.[0].expiry > $limit and .[1].expiry > "2099"'
 }
 
+@test "transact compares expiries by the cluster's time, whatever the client's clock says" {
+  type faketime >/dev/null || skip 'there is no faketime'
+  use_shared_cluster
+  use_cp_keyspace
+  kv-put --ttl 1d later 1
+  kv-get --meta later >before
+  FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f +2d \
+    "${KV_BIN:-$project/build}/tests/cluster/kv_db_calls" transfer a b later ttl=3600000
+  assert_equal "$(kv-get b)" 1
+  kv-get --meta later | diff - before
+}
+
 @test "transact stores all edits or none, and retries if a key that it only read has changed" {
   use_shared_cluster
   use_cp_keyspace
@@ -261,7 +273,7 @@ expiries() {
   printf 'key_file = "%s"\n' "$PWD/other.key" >member.toml
   for file in home/kv/kv.toml member.toml; do
     KV_CONFIG=$file assert_exit 2 kv-put key value
-    assert_message 'KV_ENDPOINT and KV_KEY_FILE may not name the cluster'
+    assert_message 'KV_ENDPOINT and KV_KEY_FILE might not name the cluster'
     KV_ENDPOINT=$socket assert_exit 2 env -u KV_KEY_FILE KV_CONFIG="$file" kv-put key value
     assert_message 'may not be the cluster'
     assert_exit 3 env -u KV_KEY_FILE KV_CONFIG="$file" kv-put --timeout 300ms key value

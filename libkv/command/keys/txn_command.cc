@@ -38,7 +38,7 @@ Result<std::string> transact_by_filter(Session& session, const TxnOptions& optio
     KV_ASSIGN(const std::string after,
               run_filter({options.with.value_or(""), {}, kTransactionTextMax}, before));
     // Asking for the cluster's time costs a request, and only --ttl needs it.
-    const WallTime now = options.expiry.ttl ? session.cluster_time() : WallTime();
+    KV_ASSIGN(const WallTime now, options.expiry.ttl ? session.agreed_time() : WallTime());
     auto changes = changes_to_object(snapshot, after, options.expiry, now);
     if (!changes)
       return fail(ErrorKind::invalid,
