@@ -172,8 +172,8 @@ the request with an error status. If 256 KiB of lines have come before that, the
 # TRANSACTIONS
 
 In a cp keyspace, a POST with *?txn* runs a body of up to 6 MiB as *kv-txn --jsonl* does, and likewise refuses a part of the
-lines of *kv-get --snapshot*. *?ttl* applies to values
-that have no _ttl_ or _expiry_ of their own, and *?no-expiry* to all values. Conditions belong in the lines, so _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
+lines of *kv-get --snapshot*. *?ttl* and *?no-expiry* work as that command's options do. Conditions belong in the lines, so
+_If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
 forget *?txn*, the request is a bulk load, which rejects lines with _if\_absent_, _if\_present_ or _if\_value_.
 
 The status is 204, or 200 with a line for each key that was read. The line has _key_, _value_, _context_, _source_ and, if the

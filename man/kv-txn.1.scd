@@ -24,12 +24,14 @@ Every cp keyspace has transactions, and they add no cost to its gets and puts.
 
 With *--with*, _CMD_ reads a snapshot of the keys as one JSON object of strings, with null for a missing key. Keys and values must be UTF-8. It
 prints an object with the same keys: a string is stored as text, null deletes, and anything else is stored as compact JSON. If any stage of
-its pipeline fails, nothing is stored (FILTERS in *kv-update*(1)).
+its pipeline fails, nothing is stored (FILTERS in *kv-update*(1)). *jq* gives null for a mistyped field, so *.ann = .bbo*
+deletes _ann_.
 
-A changed key keeps its expiry, or lack of one, but a keyspace's time to live restarts for a new or expiring value.
+A changed value gets the expiry of *--ttl* or *--no-expiry*. Without these options, a permanent value stays permanent. Any other
+value gets the keyspace's time to live if there is one, and otherwise keeps its expiry.
 
-An unchanged key is written only if *--ttl* or *--no-expiry* moves its expiry later, so that keys which belong together expire
-together. Its expiry is never shortened, and a permanent key never gets one, because _CMD_ may only have read that key.
+An unchanged value keeps its expiry, unless *--ttl* or *--no-expiry* moves it later. It is never shortened, and a permanent value
+stays permanent. *--ttl* needs the cluster's time for this comparison, and exits 3 without it.
 
 No key is locked while _CMD_ runs. After a conflict, *kv-txn* starts again until *--timeout*, unless _CMD_ changed nothing.
 
@@ -48,8 +50,7 @@ if all conditions hold.
 	The key must be unchanged since this context was printed.
 
 "value":_VALUE_
-	Store this value, with an optional _ttl_ or else _expiry_, written as for *kv-put*(1). If the line was printed with its
-	_source_, and without *--meta*, its _expiry_ is kept as with *--with*.
+	Store this value. It may have a _ttl_ or an _expiry_, written as in *kv-records*(5); see *Expiry* below.
 
 "delete":true
 	Delete the key.
@@ -64,8 +65,27 @@ The lines of *kv-get --snapshot --jsonl* have the field _snapshot_. If the input
 for every key that *kv-get* was given, so a failed stage or a missing key commits nothing. Other lines may be added. To commit a
 part on purpose, delete the field, as with *jq -c 'del(.snapshot)'*. For keys that may be missing, *--with* is simpler.
 
+A line of a snapshot that stores or deletes must keep its _context_, or have _if\_value_ or _if\_absent_ instead. Edit the lines in
+place, as with *.value = "5"*. A new object in *jq*, such as *{key,context,value}*, drops _snapshot_ and with it the guard against
+committing a part. It also drops _expiry_.
+
 Without that field, *kv-txn* cannot detect missing last lines, so let a producer that can fail write a file first. *jq* 1.6 exits 0
 unless its last input fails, so use *jq -s*.
+
+## Expiry
+
+A line without a _value_ changes no expiry. A stored value gets the first of these that is given:
+
+. No expiry, with *--no-expiry*.
+. The line's _ttl_.
+. *--ttl*.
+. The line's _expiry_, exactly. It is a time or _"never"_. Beside a _source_, null also means never.
+. The keyspace's time to live.
+
+So a line that kv has printed keeps its expiry, unless you edit it or give an option.
+
+*--ttl* is refused if it would replace a time in a line without a _source_, because that time may be meant as an exception. To
+renew the lines of *kv-scan --jsonl*, pass them through *jq -c 'del(.expiry)'*.
 
 # OPTIONS
 
@@ -76,8 +96,7 @@ unless its last input fails, so use *jq -s*.
 	Read *LINES* from stdin.
 
 *--ttl* _DURATION_
-	Expire stored values after this time, unless a line has _ttl_, or a time as its _expiry_. A line without a _value_
-	changes no expiry. For keys that _CMD_ leaves unchanged, see *FILTERS*.
+	Expire stored values after this time. *FILTERS* and *Expiry* have the exceptions.
 
 *--no-expiry*
 	Never expire stored values, whatever the keyspace or lines say.

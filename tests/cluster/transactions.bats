@@ -71,7 +71,7 @@ assert_keys() {
   jq -c '.value = "0"' out >part.missing
   head -n 1 both >part.cut
   { cat part.cut && echo '{"key":"receipt","value":"1"}'; } >part.added
-  jq -c '., (.key = "receipt" | del(.context))' part.cut >part.derived
+  jq -c '., (.key = "receipt" | del(.context) | .if_absent = true)' part.cut >part.derived
   { cat part.cut && tail -n 1 other; } >part.mixed
   local part
   for part in part.*; do
@@ -103,6 +103,36 @@ assert_keys() {
   kv-txn later --no-expiry --with cat
   kv-get --meta later | jq -e '.expiry == null'
   assert_keys ann=100 bob=1 later=1 sooner=1
+}
+
+@test "a line's expiry is stored exactly, and --ttl replaces it or is refused" {
+  use_bank
+  kv-keyspace alter "$KV_KEYSPACE" --ttl 1h
+  kv-put --ttl 30d k 1
+  local before
+  before=$(kv-get --meta k | jq .expiry)
+  kv-get --jsonl k | kv-txn --jsonl
+  assert_equal "$(kv-get --meta k | jq .expiry)" "$before"
+  kv-get --jsonl k | jq -c '.expiry = "2099-03-01T00:00:00Z"' | kv-txn --jsonl
+  kv-scan --jsonl --prefix k >scanned
+  assert_exit 2 kv-txn --jsonl --ttl 2h <scanned
+  assert_message 'delete the field'
+  kv-get --meta k | jq -e '.expiry == "2099-03-01T00:00:00.000000Z"'
+  kv-get --jsonl --meta k | kv-txn --jsonl --ttl 10d
+  kv-get --meta k | jq -e --arg from "$(date -ud '9 days' +%F)" '.expiry > $from and .expiry < "2099"'
+}
+
+@test "a line of a snapshot cannot write without its context" {
+  use_bank
+  kv-get --snapshot --jsonl ann bob >snapshot
+  kv-put ann newer
+  local edit
+  for edit in '.value = "0"' 'del(.value) | .delete = true' '.if_present = true'; do
+    jq -c "del(.context, .expiry) | $edit" snapshot >edited
+    assert_exit 2 kv-txn --jsonl <edited
+    assert_message '"context" is missing'
+  done
+  assert_keys ann=newer bob=100
 }
 
 @test "bad input is refused with its reason, and nothing is stored" {

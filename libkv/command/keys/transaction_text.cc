@@ -120,9 +120,16 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   } else if (expiry == kNeverText) {
     if (key->ttl == Duration::zero()) set_expiry({.never = true}, key);
   } else if (expiry) {
-    // A line that kv has printed without --meta is an edit, as with --with.
-    const bool is_edit = members.has("source") && !members.has("timestamp");
-    KV_ASSIGN((is_edit ? key->earlier_expiry : key->expires_at), parse_expiry(*expiry));
+    KV_ASSIGN(const WallTime time, parse_expiry(*expiry));
+    if (key->ttl == Duration::zero()) {
+      key->expires_at = time;
+    } else if (!members.has("source")) {
+      // The time may be a leftover of kv-scan, or an exception to the option that someone wrote.
+      return ObjectMembers::refusal(
+          "expiry",
+          "contradicts the option ttl: delete the field to use the option, or drop the option and "
+          "give the other lines a \"ttl\"");
+    }
   } else if (has_expiry && members.has("source")) {
     key->never_expires = key->ttl == Duration::zero();
   }
@@ -141,7 +148,18 @@ Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& 
   KV_TRY(take_line_condition(members, &key));
   if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
   KV_TRY(take_line_change(members, &key));
-  if (const auto snapshot = members.take("snapshot")) KV_TRY(snapshots->add(*snapshot));
+  if (const auto snapshot = members.take("snapshot")) {
+    KV_TRY(snapshots->add(*snapshot));
+    const bool writes_key =
+        key.action == msg::TxnAction::put || key.action == msg::TxnAction::remove;
+    const bool is_guarded =
+        key.condition != ConditionKind::none && key.condition != ConditionKind::present;
+    if (writes_key && !is_guarded)
+      return ObjectMembers::refusal(
+          "context",
+          "is missing from a line of a snapshot, which could then replace a newer write: keep the "
+          "field, or delete \"snapshot\" from all lines to write without it");
+  }
   // kv-get and kv-scan print these.
   for (const char* ignored : {"timestamp", "size", "source", "dot"}) members.take(ignored);
   KV_TRY(
