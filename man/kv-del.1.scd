@@ -28,7 +28,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 
 *--prefix* _P_
 	Count the keys that begin with a nonempty _P_, ask for confirmation, and delete them in bounded memory. This is not atomic:
-	keys written meanwhile may remain. After a failure, repeat the command.
+	keys written meanwhile may remain. After a failure, repeat the command. This excludes *--resume*.
 
 *-y*, *--yes*
 	With *--prefix*: do not count or ask. This is required without a terminal.
@@ -45,7 +45,7 @@ each line is one literal key; lines that contain a tab or look like JSON records
 *--jsonl*
 	Read objects with _key_ or _key\_b64_. A _context_ overrides *--context*, but is ignored if its _source_ is another key,
 	keyspace or cluster. A record with a condition of *kv-txn*(1) is rejected, and so is one with a mistyped context or condition.
-	Other fields are ignored.
+	A record whose _delete_ is not true is rejected, too. Other fields and nulls are ignored.
 
 *--tsv*
 	Read one escaped key per line.

@@ -58,8 +58,8 @@ _snapshot_
 	*kv-get --snapshot* numbers its lines in this field, so that *kv-txn*(1) can refuse a part of them. A load ignores it.
 
 A load rejects a record with a condition of *kv-txn*(1), such as _if\_value_. It also rejects a field that looks like a mistyped
-condition, _ttl_, _expiry_ or _context_, such as _TTL_ or _expires\_at_, if the record lacks the right field. Other fields and
-nulls are ignored.
+condition, _ttl_, _expiry_ or _context_, such as _TTL_ or _expires\_at_, if the record lacks the right field. A field _delete_
+must be false for *kv-put*, and true for *kv-del*. Other fields and nulls are ignored.
 
 # CSV
 

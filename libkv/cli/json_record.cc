@@ -79,6 +79,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   bool is_malformed = false;
   std::vector<MistypedField> mistyped;
   bool has_condition = false;
+  bool has_contrary_delete = false;
   bool has_json_text = false;    ///< The key or the value is no string.
   bool has_huge_number = false;  ///< The parser has stopped at one that no double holds.
 
@@ -86,12 +87,16 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
 
   // A member that is null counts as none: jq writes `{key, value, value_b64}` so.
   bool null() override {
+    if (is_at_delete()) has_contrary_delete = false;
     if (depth_ == 1 && !mistyped.empty() && mistyped.back().name == name_) mistyped.pop_back();
     if (depth_ != 1 || target_ == nullptr) return other();
     members.note_null(name_);
     return true;
   }
-  bool boolean(bool) override { return other(); }
+  bool boolean(bool value) override {
+    if (is_at_delete()) has_contrary_delete = value == members.has_value;
+    return other();
+  }
   bool number_integer(number_integer_t) override { return other(true); }
   bool number_unsigned(number_unsigned_t) override { return other(true); }
   bool number_float(number_float_t, const string_t&) override { return other(true); }
@@ -105,6 +110,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
     if (depth_ != 1) return true;
     target_ = members.find(name);
     name_ = name;
+    has_contrary_delete |= is_at_delete();  // Until its value shows otherwise.
     has_condition |= target_ == nullptr && (name == "if_absent" || name == "if_present" ||
                                             name == "if_value" || name == "if_value_b64");
     if (const char* meant = target_ == nullptr ? field_resembling(name) : nullptr)
@@ -128,6 +134,7 @@ class Events final : public nlohmann::json_sax<nlohmann::json> {
   }
 
  private:
+  bool is_at_delete() const { return depth_ == 1 && name_ == "delete"; }
   bool stop(std::string why) {
     if (reason.empty()) reason = std::move(why);
     return false;
@@ -169,7 +176,10 @@ Result<std::optional<std::string>> either(std::optional<std::string> text,
 }
 
 std::string missing(const std::string& name, bool is_null) {
-  if (is_null) return '"' + name + "\" must be a string, and is null";
+  if (is_null)
+    return '"' + name +
+           "\" is null, so an earlier command has left it out: see its errors, and check the field "
+           "names in any filter";
   return "no \"" + name + "\" or \"" + name + "_b64\"";
 }
 
@@ -349,7 +359,8 @@ Result<JsonRecord> parse_json_record(BytesView line, bool value_required) {
                     .expiry = std::move(events.members.expiry),
                     .source = std::move(events.members.source),
                     .has_null_expiry = events.members.expiry_is_null,
-                    .has_condition = events.has_condition};
+                    .has_condition = events.has_condition,
+                    .has_contrary_delete = events.has_contrary_delete};
   if (value) record.value = std::move(*value);
   if (!events.mistyped.empty()) record.mistyped = std::move(events.mistyped.front());
   return record;

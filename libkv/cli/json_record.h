@@ -23,6 +23,8 @@ struct JsonRecord {
   std::optional<std::string> context, ttl, expiry, source;
   bool has_null_expiry = false;
   bool has_condition = false;  ///< It has a member that only a transaction checks.
+  /// Its "delete" does not say what the reader does, which is to delete if no value is required.
+  bool has_contrary_delete = false;
   std::optional<MistypedField> mistyped = {};
 };
 

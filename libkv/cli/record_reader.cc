@@ -336,11 +336,20 @@ class JsonLinesReader final : public LineReader {
     if (parsed_.has_condition && options_.refuses_conditions)
       return bad("only a transaction (kv-txn or ?txn) checks if_absent, if_present and if_value",
                  line);
-    if (parsed_.mistyped && options_.refuses_conditions)
-      return bad("the field \"" + printable(parsed_.mistyped->name) +
-                     "\" is unknown: rename it to \"" + parsed_.mistyped->meant +
-                     "\", or remove it",
+    if (parsed_.has_contrary_delete && options_.refuses_conditions)
+      return bad(options_.keys_only ? "\"delete\" is not true, but this command deletes every key: "
+                                      "leave the record out, or use a transaction (kv-txn or ?txn)"
+                                    : "\"delete\" is set, but this command only stores values: "
+                                      "remove the field, or use a transaction (kv-txn or ?txn)",
                  line);
+    if (parsed_.mistyped && options_.refuses_conditions) {
+      const auto& [name, meant] = *parsed_.mistyped;
+      const std::string cure =
+          meant.starts_with("if_")
+              ? "remove it, or use a transaction (kv-txn or ?txn), which checks \"" + meant + '"'
+              : "rename it to \"" + meant + "\", or remove it";
+      return bad("the field \"" + printable(name) + "\" is unknown: " + cure, line);
+    }
     if (options_.warn && !std::exchange(has_seen_record_, true)) warn_of_export(line);
     KeyValue record{.key = parsed_.key, .value = parsed_.value};
     if (parsed_.context) record.context = *parsed_.context;

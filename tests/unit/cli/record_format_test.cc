@@ -184,7 +184,9 @@ TEST(JsonLinesFormat, ReportsBadRecordsAndGoesOn) {
       {R"({"key":"a","key_b64":"YQ==","value":""})", R"(both "key" and "key_b64")"},
       {R"({"key":"a","key":"b","value":""})", R"("key" stands twice)"},
 
-      {R"({"key":"a","value":null})", R"("value" must be a string, and is null)"},
+      {R"({"key":"a","value":null})",
+       R"("value" is null, so an earlier command has left it out: see its errors, and check the )"
+       "field names in any filter"},
       {R"({"key":"","value":"x"})", "the key is empty"},
       {R"(["key"])", "not a JSON object"},
       {R"("key")", "not a JSON object"},
@@ -568,6 +570,26 @@ TEST(RecordFormat, TsvRefusesQuotedCellsButCopiesKeysThatHaveQuotes) {
   EXPECT_EQ(read(RecordFormat::tsv, write(RecordFormat::tsv, quoted)).good, quoted);
 }
 
+TEST(RecordFormat, ALoadRefusesADeleteFieldThatContradictsIt) {
+  const auto is_refused = [](const std::string& field, bool deletes) {
+    return !read_everything(R"({"key":"k","value":"v",)" + field + "}\n",
+                            {.format = RecordFormat::json_lines,
+                             .keys_only = deletes,
+                             .refuses_conditions = true},
+                            7)
+                .reasons()
+                .empty();
+  };
+  for (const bool deletes : {false, true}) {
+    EXPECT_EQ(is_refused(R"("delete":true)", deletes), !deletes);
+    EXPECT_EQ(is_refused(R"("delete":false)", deletes), deletes);
+    for (const char* field : {R"("delete":"false")", R"("delete":0)", R"("delete":[null])"})
+      EXPECT_TRUE(is_refused(field, deletes)) << field;
+    for (const char* field : {R"("delete":null)", R"("a":{"delete":1})"})
+      EXPECT_FALSE(is_refused(field, deletes)) << field;
+  }
+}
+
 TEST(RecordFormat, ALoadRefusesMistypedFieldsAndIgnoresOthers) {
   const auto reasons = [](const std::string& fields) {
     return read_everything(R"({"key":"k","value":"v",)" + fields + "}\n",
@@ -576,6 +598,7 @@ TEST(RecordFormat, ALoadRefusesMistypedFieldsAndIgnoresOthers) {
   };
   EXPECT_EQ(reasons(R"("TTL":"1h")"),
             std::vector{R"(1: the field "TTL" is unknown: rename it to "ttl", or remove it)"s});
+  EXPECT_TRUE(reasons(R"("ifAbsent":true)").at(0).contains("remove it, or use a transaction"));
   for (const std::string name : {"tll", "ttl ", "ttl_seconds", "timeToLive", "Expiry", "expriy",
                                  "expires_at", "Context", "contxet", "ifAbsent", "if_absnet"})
     EXPECT_EQ(reasons('"' + name + "\":1").size(), 1U) << name;
