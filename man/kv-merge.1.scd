@@ -19,7 +19,8 @@ $ kv-merge cart:7 --with 'jq -s "add | unique"'
 If there is only one distinct value, it is kept without running _CMD_. After a concurrent write, *kv-merge* merges again, so _CMD_ should give
 the same result in steps as at once.
 
-The result gets the siblings' latest expiry, or none if any sibling has none.
+The result gets the siblings' latest expiry, or none if any sibling has none. *--ttl* and *--no-expiry* replace that expiry,
+also if the key has only one value. An lww keyspace refuses such a change, because it could undo another write.
 
 # OPTIONS
 

@@ -60,3 +60,22 @@ load commands
   assert_equal "$(wc -l <runs)" 10
   assert_message 'siblings again after 10 merges'
 }
+
+@test "--ttl and --no-expiry also apply to a key with one value, except in an lww keyspace" {
+  use_shared_cluster
+  local name=$KV_KEYSPACE
+  kv-keyspace create "$name-cp" --kind cp
+  kv-keyspace create "$name-lww" --lww
+  for KV_KEYSPACE in "$name" "$name-cp"; do
+    kv-put k v
+    kv-merge k --with false --ttl 1h
+    kv-get --meta k | jq -e '.expiry != null'
+    kv-merge k --with false --no-expiry
+    kv-get --meta k | jq -e '.expiry == null'
+    assert_equal "$(kv-get k)" v
+  done
+  KV_KEYSPACE=$name-lww
+  kv-put k v
+  assert_exit 2 kv-merge k --with false --ttl 1h
+  assert_message 'is lww'
+}

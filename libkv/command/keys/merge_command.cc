@@ -79,16 +79,25 @@ class Merge {
       : session_(session), options_(options), messages_(messages) {}
 
   Result<ExitCode> run() {
+    bool owes_expiry = options_.expiry.is_set();
     for (unsigned merges = 0; merges <= kMergesMax; ++merges) {
       const msg::GetDone got = get();
       if (got.answer != Answer::ok) return missing(got);
-      if (got.record.siblings.size() <= 1 && !got.hides_equal) return ExitCode::done;
+      const bool is_single = got.record.siblings.size() <= 1 && !got.hides_equal;
+      if (is_single && (!owes_expiry || (options_.expiry.never && !last_expiry(got.record))))
+        return ExitCode::done;
+      if (got.record.kind == RecordKind::last_write_wins)
+        return fail(ErrorKind::invalid, "keyspace " + session_.settings().keyspace +
+                                            " is lww, where a new expiry could undo another write: "
+                                            "put the value again with --ttl or --no-expiry");
       if (merges == kMergesMax) break;
       KV_ASSIGN(std::string value, merged(got.record.siblings));
       if (value.empty() && got.record.siblings.size() > 1 && !options_.allows_empty)
         return fail(empty_output_error());
       const msg::PutDone done = put(got.record, std::move(value));
+      if (done.answer == Answer::conflict) continue;  // A key of a cp keyspace has changed.
       if (done.answer != Answer::ok) return told(error_of_change(done.answer, done.detail));
+      owes_expiry = false;
     }
     return told({ErrorKind::conflict, "siblings again after " + std::to_string(kMergesMax) +
                                           " merges: others keep writing it"});
