@@ -94,7 +94,8 @@ something that they need is marked.
 
 *--siblings*
 	With *--jsonl*: print one line per sibling, with its _dot_ and the _context_ that covers all siblings. *kv-put --jsonl*
-	stores them as siblings again.
+	stores them as siblings again. Only this option prints a context. Without one, writing a line back or deleting its key also
+	replaces any value that was written since the scan.
 
 *-0*, *--null*, *--tsv*, *--jsonl*, *--csv*
 	Print in one of these *FORMATS*, which *kv-put*(1) can read. The default is *--tsv*.
@@ -166,14 +167,17 @@ Delete the values over a megabyte that were written before October 2026:
 $ kv-scan --meta | awk -F '\\t' '$4 < "2026-10" && $2 > 1e6 { print $1 }' | kv-del --tsv
 ```
 
-Rename a prefix of UTF-8 keys, replacing any values under the new names. A value that is written meanwhile remains under its old
+Rename a prefix, replacing any values under the new names. A key that is not UTF-8 stops it before any change. A value
+that is written meanwhile remains under its old
 key; in a cp keyspace, *kv-del* then exits 5. An lww keyspace cannot keep such a value, so *kv-del* exits 2 there and deletes
 nothing. Stop its writers first, and end with *kv-del --prefix old:* instead.
 
 ```
-$ set -o pipefail
-$ kv-scan --prefix old: --jsonl --siblings >old.jsonl &&
-    jq -c '.key |= sub("^old:"; "new:")' old.jsonl | kv-put --jsonl &&
+$ from=old: to=new:
+$ kv-scan --prefix "$from" --jsonl --siblings >old.jsonl &&
+    jq -cn --arg from "$from" --arg to "$to" 'inputs | .key |=
+      if startswith($from) then $to + ltrimstr($from) else error end' old.jsonl >new.jsonl &&
+    kv-put --jsonl <new.jsonl &&
     kv-del --jsonl <old.jsonl
 ```
 

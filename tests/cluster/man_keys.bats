@@ -166,7 +166,7 @@ meanwhile() {
       moved+=(new:a=sibling)
     fi
     meanwhile 'kv-put old:b later'
-    open_example kv-scan:209db0
+    open_example kv-scan:4a04be
     type_next
     case $kind in
       cp) type_next 5 ;;
@@ -177,9 +177,23 @@ meanwhile() {
         ;;
       *) type_next ;;
     esac
-    set +o pipefail
+    hash -r # The mock of jq has removed itself.
     assert_keys "${moved[@]}" new:b=2 "${kept[@]}" old:b=later other=3
   done
+}
+
+@test "kv-scan: the renaming takes a prefix literally, and stops at a key that it cannot rename" {
+  use_cluster
+  use_kind sloppy
+  store 'a+(1' 1
+  type_example kv-scan:4a04be from=old: "from='a+('"
+  assert_keys new:1=1
+  store $'old:a\xff' 1 old:b 2
+  kv-scan --jsonl >before
+  open_example kv-scan:4a04be
+  type_next
+  type_next 5
+  kv-scan --jsonl | diff - before
 }
 
 @test "kv-records: a prefix is loaded into another keyspace" {
