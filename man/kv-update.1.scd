@@ -32,6 +32,9 @@ pipeline fails, nothing is stored. Of several commands in sequence, only the las
 Two ordinary commands can fail a pipeline. *head* stops reading early, which can end the stage before it; use *sed -n 1p* instead.
 *grep* exits 1 if nothing matches; use *sed -n /*_PATTERN_*/p*.
 
+As in *sh*, *echo* interprets backslashes, so print a value with *printf %s "$value"*. *read* fails if the value has no final
+newline, although it sets its variable; use *value=$(cat)*, which drops final newlines.
+
 # OPTIONS
 
 *--add* _N_
