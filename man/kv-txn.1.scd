@@ -74,18 +74,18 @@ unless its last input fails, so use *jq -s*.
 
 ## Expiry
 
-A line without a _value_ changes no expiry. A stored value gets the first of these that is given:
+A line without a _value_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
+edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live starts again. To give such a line an exact
+time, delete its _source_. The value of any other line gets the first of these that is given:
 
 . No expiry, with *--no-expiry*.
 . The line's _ttl_.
+. The time in the line's _expiry_.
 . *--ttl*.
-. The line's _expiry_, exactly. It is a time or _"never"_. Beside a _source_, null also means never.
+. No expiry, if the line's _expiry_ is _"never"_.
 . The keyspace's time to live.
 
-So a line that kv has printed keeps its expiry, unless you edit it or give an option.
-
-*--ttl* is refused if it would replace a time in a line without a _source_, because that time may be meant as an exception. To
-renew the lines of *kv-scan --jsonl*, pass them through *jq -c 'del(.expiry)'*.
+To renew the lines of *kv-scan --jsonl* with *--ttl*, first pass them through *jq -c 'del(.expiry)'*.
 
 # OPTIONS
 

@@ -105,23 +105,6 @@ assert_keys() {
   assert_keys ann=100 bob=1 later=1 sooner=1
 }
 
-@test "a line's expiry is stored exactly, and --ttl replaces it or is refused" {
-  use_bank
-  kv-keyspace alter "$KV_KEYSPACE" --ttl 1h
-  kv-put --ttl 30d k 1
-  local before
-  before=$(kv-get --meta k | jq .expiry)
-  kv-get --jsonl k | kv-txn --jsonl
-  assert_equal "$(kv-get --meta k | jq .expiry)" "$before"
-  kv-get --jsonl k | jq -c '.expiry = "2099-03-01T00:00:00Z"' | kv-txn --jsonl
-  kv-scan --jsonl --prefix k >scanned
-  assert_exit 2 kv-txn --jsonl --ttl 2h <scanned
-  assert_message 'delete the field'
-  kv-get --meta k | jq -e '.expiry == "2099-03-01T00:00:00.000000Z"'
-  kv-get --jsonl --meta k | kv-txn --jsonl --ttl 10d
-  kv-get --meta k | jq -e --arg from "$(date -ud '9 days' +%F)" '.expiry > $from and .expiry < "2099"'
-}
-
 @test "a line of a snapshot cannot write without its context" {
   use_bank
   kv-get --snapshot --jsonl ann bob >snapshot

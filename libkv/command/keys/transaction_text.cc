@@ -120,16 +120,9 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   } else if (expiry == kNeverText) {
     if (key->ttl == Duration::zero()) set_expiry({.never = true}, key);
   } else if (expiry) {
-    KV_ASSIGN(const WallTime time, parse_expiry(*expiry));
-    if (key->ttl == Duration::zero()) {
-      key->expires_at = time;
-    } else if (!members.has("source")) {
-      // The time may be a leftover of kv-scan, or an exception to the option that someone wrote.
-      return ObjectMembers::refusal(
-          "expiry",
-          "contradicts the option ttl: delete the field to use the option, or drop the option and "
-          "give the other lines a \"ttl\"");
-    }
+    // A line that kv has printed without --meta is an edit, as with --with.
+    const bool is_edit = members.has("source") && !members.has("timestamp");
+    KV_ASSIGN((is_edit ? key->earlier_expiry : key->expires_at), parse_expiry(*expiry));
   } else if (has_expiry && members.has("source")) {
     key->never_expires = key->ttl == Duration::zero();
   }
