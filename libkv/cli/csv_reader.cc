@@ -53,7 +53,8 @@ std::string to_utf8(BytesView text, CsvEncoding encoding) {
   for (const char c : text) {
     const auto byte = static_cast<uint8_t>(c);
     const bool is_special = encoding == CsvEncoding::windows_1252 && byte >= 0x80 && byte < 0xa0;
-    append_code_point(converted, is_special ? kWindows1252[byte - 0x80] : char32_t{byte});
+    append_code_point(
+        converted, is_special ? static_cast<char32_t>(kWindows1252[byte - 0x80]) : char32_t{byte});
   }
   return converted;
 }

@@ -45,7 +45,7 @@ END
   grep -q '^TERMS' out
   assert_exit 0 kv help get
   grep -q 'kv-get - print the value' out
-  grep -q 'list of keyspaces does not allow' <(tr -s ' \n' ' ' <out)
+  grep -q 'The keyspace to work in' <(tr -s ' \n' ' ' <out)
   assert_exit 0 kv help toml
   assert_exit 2 kv help nothing
 }

@@ -11,7 +11,8 @@ namespace kv {
 namespace {
 
 std::atomic<int> deferred_signal = 0;
-std::atomic<std::chrono::steady_clock::time_point> deferred_at;
+constinit std::atomic<std::chrono::steady_clock::time_point> deferred_at{
+    std::chrono::steady_clock::time_point()};
 
 void end_by(int signal) {
   static_cast<void>(std::signal(signal, SIG_DFL));

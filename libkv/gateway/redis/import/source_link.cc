@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "libkv/cli/message.h"
 #include "libkv/cli/units.h"
 #include "libkv/gateway/gateway_settings.h"
 #include "libkv/gateway/tls_certificate.h"

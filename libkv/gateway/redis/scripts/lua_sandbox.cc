@@ -170,8 +170,9 @@ void* allocate(void* /*unused*/, void* old, size_t old_size, size_t size) {
     if (size == 0) {
       std::free(std::exchange(block, nullptr));
     } else {
-      block = static_cast<Block*>(std::realloc(block, sizeof(Block) + size));
-      KV_ASSERT(block != nullptr);
+      void* const resized = std::realloc(block, sizeof(Block) + size);
+      KV_ASSERT(resized != nullptr);
+      block = static_cast<Block*>(resized);
       link_block(block);
     }
     running->memory += (size > 0 ? sizeof(Block) + size : 0) - held;

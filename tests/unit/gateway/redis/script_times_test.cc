@@ -21,8 +21,8 @@ TEST_F(ScriptTimesTest, NoTwoScriptsSeeTheSameMicrosecond) {
   for (const char* keys : {"1 a", "2 a b", "0"}) {
     cluster_.values.clear();
     const std::string add = script("return redis.call('sadd', 'a', now)", keys);
-    EXPECT_EQ(run(add + add + add + "scard a"), ":1 :1 :1 :3") << keys;
-    EXPECT_EQ(run("multi\n" + add + add + "exec"), "+OK +QUEUED +QUEUED *2 :1 :1") << keys;
+    EXPECT_EQ(run(std::format("{0}{0}{0}scard a", add)), ":1 :1 :1 :3") << keys;
+    EXPECT_EQ(run(std::format("multi\n{0}{0}exec", add)), "+OK +QUEUED +QUEUED *2 :1 :1") << keys;
   }
 }
 
