@@ -11,6 +11,7 @@ namespace kv {
 namespace {
 
 std::atomic<int> deferred_signal = 0;
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): it is a constant.
 constinit std::atomic<std::chrono::steady_clock::time_point> deferred_at{
     std::chrono::steady_clock::time_point()};
 
