@@ -33,8 +33,7 @@ concurrent write, and a crash loses at most a few seconds of its work. A cp reco
 holds it. The copy pauses for up to four fifths of the time if it delays the clients' disk access, but it does not measure delays
 in the network.
 
-Any other replica that lacks many keys gets a *stream* of the missing ap records, which runs for a fifth of the time while clients
-are active.
+Any other replica gets its missing records by comparison, which runs for a fifth of the time while clients are active.
 
 If a partition can hold cp keys, its copy waits up to three seconds for a suspected member that is needed for a majority.
 

@@ -30,7 +30,6 @@ room_sources += files(
   'maintenance/purge_schedule.cc',
   'maintenance/purges.cc',
   'maintenance/recount.cc',
-  'maintenance/stream_pages.cc',
   'maintenance/tree_answers.cc',
   'map_gate.cc',
   'node_memory.cc',

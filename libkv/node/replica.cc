@@ -51,7 +51,6 @@ Replica::Replica(Environment& environment, Engine& engine, MetaStore& meta, Memb
       scans_(core_),
       polls_(core_, [this] { return !intents_.is_walking(); }),
       trees_(core_),
-      streams_(core_),
       hints_(core_),
       owed_(core_),
       damage_(core_),

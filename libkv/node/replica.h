@@ -46,7 +46,6 @@
 #include "libkv/node/maintenance/partition_checks.h"
 #include "libkv/node/maintenance/purges.h"
 #include "libkv/node/maintenance/recount.h"
-#include "libkv/node/maintenance/stream_pages.h"
 #include "libkv/node/maintenance/tree_answers.h"
 #include "libkv/node/map_gate.h"
 #include "libkv/node/requests/change_polls.h"
@@ -210,7 +209,6 @@ class Replica {
   Scans scans_;
   ChangePolls polls_;
   TreeAnswers trees_;
-  StreamPages streams_;
   HintAnswers hints_;
   OwedAnswers owed_;
   Damage damage_;
@@ -292,8 +290,8 @@ void Replica::take_up(Asker asker, const Request& request, Instant deadline) {
     static_assert((Serves<Parts, Request> + ...) == 1, "one part serves it");
     (offer(parts), ...);
   };
-  offer_all(writes_, reads_, scans_, trees_, streams_, hints_, owed_, purges_, registers_, mending_,
-            polls_, copy_source_, copy_target_);
+  offer_all(writes_, reads_, scans_, trees_, hints_, owed_, purges_, registers_, mending_, polls_,
+            copy_source_, copy_target_);
 }
 
 template <typename Request>

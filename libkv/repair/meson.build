@@ -1,4 +1,5 @@
 room_sources += files(
+  'machines/calls.cc',
   'machines/damaged_copies.cc',
   'repair_service.cc',
   'machines/anti_entropy.cc',
@@ -6,7 +7,6 @@ room_sources += files(
   'machines/mover.cc',
   'machines/partition_exchange.cc',
   'machines/partition_peers.cc',
-  'machines/partition_stream.cc',
   'machines/purge_choice.cc',
   'machines/purger.cc',
   'machines/refills.cc',

@@ -65,6 +65,13 @@ struct RepairService::Receiver {
     service.perform(std::move(actions));
   }
 
+  template <typename Told>
+  void to_exchange(Told told) {
+    act([&](RepairActions* actions) {
+      service.anti_entropy_.on_answer(std::move(told), now, actions);
+    });
+  }
+
   void on(msg::ViewTold&& told) {
     if (service.watch_.on_view_told(told, now)) service.on_view(now);
   }
@@ -79,43 +86,21 @@ struct RepairService::Receiver {
     const bool is_hint = RepairRequestIds::machine_of(merged.id) == kHintMachine;
     act([&](RepairActions* actions) {
       if (is_hint) return service.hints_.on_merged(merged, now, actions);
-      service.anti_entropy_.on_merged(merged, now, actions);
+      service.anti_entropy_.on_answer(merged, now, actions);
     });
     service.watch_.want(merged.epoch);
   }
   void on(msg::TreeRootsTold&& told) {
     act([&](RepairActions* actions) { service.anti_entropy_.on_roots(told, now, actions); });
   }
-  void on(msg::TreeLeavesTold&& told) {
-    act([&](RepairActions* actions) { service.anti_entropy_.on_leaves(told, now, actions); });
-  }
   void on(msg::LeafKeysTold&& told) {
-    const bool is_dead = RepairRequestIds::machine_of(told.id) == kPurger;
-    act([&](RepairActions* actions) {
-      if (is_dead) return service.purger_.on_keys(std::move(told), now, actions);
-      service.anti_entropy_.on_keys(std::move(told), now, actions);
-    });
+    if (RepairRequestIds::machine_of(told.id) != kPurger) return to_exchange(std::move(told));
+    act([&](RepairActions* actions) { service.purger_.on_keys(std::move(told), now, actions); });
   }
-  void on(msg::Fetched&& fetched) {
-    act([&](RepairActions* actions) {
-      service.anti_entropy_.on_fetched(std::move(fetched), now, actions);
-    });
-  }
-  void on(msg::StreamPageTold&& page) {
-    act([&](RepairActions* actions) {
-      service.anti_entropy_.on_page(std::move(page), now, actions);
-    });
-  }
-  void on(msg::CopyPage&& page) {
-    act([&](RepairActions* actions) {
-      service.anti_entropy_.on_copy(std::move(page), now, actions);
-    });
-  }
-  void on(msg::CopyWritten&& written) {
-    act([&](RepairActions* actions) {
-      service.anti_entropy_.on_copy(std::move(written), now, actions);
-    });
-  }
+  void on(msg::TreeLeavesTold&& told) { to_exchange(std::move(told)); }
+  void on(msg::Fetched&& told) { to_exchange(std::move(told)); }
+  void on(msg::CopyPage&& told) { to_exchange(std::move(told)); }
+  void on(msg::CopyWritten&& told) { to_exchange(std::move(told)); }
   void on(msg::OwedTold&& told) {
     act([&](RepairActions* actions) { service.anti_entropy_.on_owed(told, now, actions); });
   }

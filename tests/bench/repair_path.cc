@@ -123,25 +123,28 @@ class Comparer final : public Messenger {
     act([&](Instant now, RepairActions* actions) { machine_.on_roots(told, now, actions); });
   }
   void on(msg::TreeLeavesTold&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_leaves(told, now, actions); });
+    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
   }
   void on(msg::LeafKeysTold&& told) {
     act([&](Instant now, RepairActions* actions) {
-      machine_.on_keys(std::move(told), now, actions);
+      machine_.on_answer(std::move(told), now, actions);
     });
   }
-  void on(msg::StreamPageTold&& page) {
+  void on(msg::CopyPage&& told) {
     act([&](Instant now, RepairActions* actions) {
-      machine_.on_page(std::move(page), now, actions);
+      machine_.on_answer(std::move(told), now, actions);
     });
+  }
+  void on(msg::CopyWritten&& told) {
+    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
   }
   void on(msg::Fetched&& told) {
     act([&](Instant now, RepairActions* actions) {
-      machine_.on_fetched(std::move(told), now, actions);
+      machine_.on_answer(std::move(told), now, actions);
     });
   }
   void on(msg::Merged&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_merged(told, now, actions); });
+    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
   }
   void on(msg::HelloDone&& told) {
     outbox_.note_capabilities(PeerId(nodes_[told.member - 1u].process->id), told.capabilities);

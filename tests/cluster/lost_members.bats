@@ -203,7 +203,7 @@ fills_a_little() {
 
 # bats test_tags=faults
 @test "a fill goes on after a crash, and what has arrived is not sent again" {
-  local arrived=100000 streamed member
+  local arrived=100000 moved member
   start_cluster 3 --partitions 32
   seq -f $'key-%g\tvalue' 100000 | LC_ALL=C sort >pairs
   kv-put --tsv --w all --timeout 60s <pairs
@@ -229,8 +229,8 @@ fills_a_little() {
   for member in 1 2; do kv-cluster start "$member" kv-repair; done
   kv-wait --settled --timeout 120s
   # All counters began anew. A page that was not synced is sent again.
-  streamed=$(sum_of kv_repair_records_streamed)
-  ((streamed > 0 && streamed <= 100000 - arrived + 2000)) || fail "$streamed streamed after $arrived"
+  moved=$(sum_of kv_repair_records_moved)
+  ((moved > 0 && moved <= 100000 - arrived + 2000)) || fail "$moved were moved after $arrived"
   kv-cluster kill 1
   kv-cluster kill 2
   kv-scan --tsv --r 1 --timeout 60s | cmp - pairs

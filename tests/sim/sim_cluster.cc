@@ -253,7 +253,6 @@ struct SimCluster::Witness {
     for (const msg::Hint& hint : listed.hints)
       cluster.round_judge_.saw_told(to, hint.record, hint.round);
   }
-  void on(msg::StreamPage&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask, now); }
   void on(msg::CopyWrite&& write) const {
     for (ByteReader reader(write.records.view()); reader.ok() && !reader.at_end();) {
       reader.take_sized();
@@ -261,11 +260,6 @@ struct SimCluster::Witness {
           sender, decode_record(SharedBytes::copy_of(reader.take_sized())).value(), write.round);
       history.note_copied();
     }
-  }
-  void on(msg::StreamPageTold&& page) const {
-    cluster.cost_judge_.saw_page(to, sender, page, now);
-    for (const msg::StreamedRecord& streamed : page.records)
-      cluster.round_judge_.saw_told(to, streamed.record, page.round);
   }
   void on(msg::LeafKeys&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask); }
   void on(msg::DeadKeys&& ask) const { cluster.cost_judge_.saw_asked(from, receiver, ask); }

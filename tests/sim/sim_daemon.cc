@@ -47,14 +47,13 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
     }
     case DaemonKind::repair: {
       RepairSettings settings;
-      // A partition has few keys here. Streams and exchanges are to take several pages.
+      // A partition has few keys here. Copies and exchanges are to take several pages.
       settings.anti_entropy.exchange.keys_per_page = 8;
       settings.anti_entropy.exchange.records_per_fetch = 4;
-      settings.anti_entropy.exchange.records_beside_clients = 4;
-      settings.anti_entropy.exchange.stream_from = 2;
+      settings.anti_entropy.exchange.copy_from = 2;
       settings.anti_entropy.exchange.walk_bytes_max = 2000;
       settings.purges.walk_bytes_max = world.purge_walk_bytes;
-      // Every third member streams, as it would beside a member of an earlier version.
+      // Every third member copies no tables, so that its exchanges have much to do.
       settings.anti_entropy.exchange.records_per_copied_page = world.self.number % 3 == 0 ? 0 : 4;
       settings.purges.interval = 1s;
       settings.purges.always_leads = world.all_purge;

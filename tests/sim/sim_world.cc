@@ -280,7 +280,7 @@ SimWorld repair() {
   return world;
 }
 
-/// Copies with many keys are streamed beside busy clients, and crashes cut the streams short.
+/// Replicas with many keys are filled beside busy clients, and crashes cut the fills short.
 SimWorld fills() {
   SimWorld world = repair();
   world.name = "fills";

@@ -103,4 +103,8 @@ void TreeAnswers::on(Asker asker, const msg::LeafKeys& request, Instant deadline
   list_keys(core_, std::move(listing));
 }
 
+void TreeAnswers::on(Asker asker, const msg::StreamPage& request, Instant /*deadline*/) {
+  refuse(asker, request, Answer::invalid);
+}
+
 }  // namespace kv

@@ -21,6 +21,8 @@ class TreeAnswers {
   /// busy: the tree is being built; corrupt: the partition cannot be read through.
   void on(Asker asker, const msg::TreeLeaves& request, Instant deadline);
   void on(Asker asker, const msg::LeafKeys& request, Instant deadline);
+  /// Only a kv-repair of 0.7.0 asks this. After the refusal, it compares the keys instead.
+  void on(Asker asker, const msg::StreamPage& request, Instant deadline);
 
  private:
   Answer place(Epoch planned, const PartitionKey& partition) const;

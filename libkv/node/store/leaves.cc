@@ -52,11 +52,12 @@ void Leaves::set_partitions(unsigned partition_bits, const std::vector<Partition
   wanted_.clear();
   ready_ = 0;
   for (const PartitionKey& key : partitions) {
-    const auto found = partitions_.find(key);
-    Partition& partition =
-        kept.try_emplace(key, uint32_t{1} << (MerkleTree::kLeafBits - partition_bits))
-            .first->second;
-    if (found != partitions_.end()) partition = std::move(found->second);
+    if (auto known = partitions_.extract(key)) {
+      kept.insert(std::move(known));
+    } else {
+      kept.emplace(key, Partition(uint32_t{1} << (MerkleTree::kLeafBits - partition_bits)));
+    }
+    Partition& partition = kept.at(key);
     if (partition.state == State::ready) ++ready_;
     const bool needs_walk = partition.state == State::building || partition.checked != nullptr;
     if (needs_walk && !partition.walked) wanted_.push_back(key);

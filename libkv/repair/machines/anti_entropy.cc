@@ -65,6 +65,7 @@ void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions)
 
 void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
   wake_ = now + settings_.interval;
+  calls_.on_tick(now, actions);
   if (!view_.map || !view_.is_up(self_, DaemonKind::node)) {
     wake_ = now + 500ms;
     return;
@@ -87,7 +88,6 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
     if (KV_PLANTED(compare_without_schedule)) at = Instant::max();
     compare_with(peer, partitions, now, actions);
   }
-  for (Running& running : running_) running.exchange->on_tick(now, actions);
   look_again_if_due(now);
   reap(now, actions);
   pump(now, actions);
@@ -97,16 +97,7 @@ void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
 
 void AntiEntropy::on_transfers(const Transfers& transfers) {
   transfers_ = transfers;
-  for (const Running& running : running_) tell_of_links(running.task, *running.exchange);
-}
-
-void AntiEntropy::tell_of_links(const RepairTask& task, PartitionExchange& exchange) const {
-  exchange.on_transfers(transfers_);
-  // The peer compares only with copies that count, and a refill must end with both being equal.
-  const bool peer_compares = task.one == self_ && !refills_.contains(task.partition) &&
-                             peers_.filled_slot(task.partition) == nullptr &&
-                             view_.is_up(task.other, DaemonKind::repair);
-  exchange.let_peer_fetch(peer_compares && transfers_.of(task.other).bytes_per_second != 0);
+  calls_.on_transfers(transfers);
 }
 
 void AntiEntropy::compare_now(Instant now, RepairActions* actions) {
@@ -251,8 +242,8 @@ void AntiEntropy::enqueue(const RepairTask& task, bool urgent) {
   }
 }
 
-PartitionExchange::Slots AntiEntropy::slots_of(const PartitionKey& partition) const {
-  PartitionExchange::Slots slots{view_.map->row(partition)->slots};
+PartitionSlots AntiEntropy::slots_of(const PartitionKey& partition) const {
+  PartitionSlots slots{view_.map->row(partition)->slots};
   for (const MemberNumber member : holders_of(slots.slots)) {
     if (!view_.is_up(member, DaemonKind::node))
       (view_.map->is_dead(member) ? slots.dead : slots.down).push_back(member);
@@ -317,9 +308,9 @@ Pace& AntiEntropy::pace_of(MemberNumber member) {
   return paces_.try_emplace(member, settings_.exchanges).first->second;
 }
 
-void AntiEntropy::pace_copies(const PartitionExchange& exchange) {
-  if (exchange.is_link_slow()) return;
-  for (const MemberNumber member : {self_, exchange.peer()})
+void AntiEntropy::pace_copies(MemberNumber source) {
+  if (transfers_.of(source).bytes_per_second != 0) return;
+  for (const MemberNumber member : {self_, source})
     copy_pace_.rests() ? pace_of(member).on_answer_beside_clients()
                        : pace_of(member).on_copy_at_full_speed();
 }
@@ -359,12 +350,12 @@ void AntiEntropy::pump(Instant now, RepairActions* actions) {
 
 /// A full disk refuses the same records in each exchange, so the next one waits until they amount
 /// to a low rate.
-void AntiEntropy::note_refused_bytes(const Running& ended, Instant now) {
-  const PartitionExchange& exchange = *ended.exchange;
-  if (exchange.state() == PartitionExchange::State::equal && !exchange.leaves_peer_behind()) return;
-  const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(exchange.bytes_moved());
-  for (const MemberNumber member : {ended.task.one, ended.task.other}) {
-    const bool was_source = member == ended.task.other && restores_own_replica(ended.task);
+void AntiEntropy::note_refused_bytes(const RepairTask& task, const ExchangeResult& result,
+                                     Instant now) {
+  if (result.outcome == ExchangeResult::Outcome::equal && !result.leaves_peer_behind) return;
+  const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(result.moved.bytes);
+  for (const MemberNumber member : {task.one, task.other}) {
+    const bool was_source = member == task.other && restores_own_replica(task);
     if (!view_.has_full_disk(member) || was_source) continue;
     Instant& until = full_rests_until_[member];
     until = std::min(std::max(until, now) + rest, now + kFullRestMax);
@@ -415,140 +406,90 @@ bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const 
 void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* actions) {
   ++counters_.exchanges;
   if (refills_.contains(task.partition)) refills_begun_.insert(task.partition);
-  auto exchange =
-      std::make_unique<PartitionExchange>(task.partition, task.one, task.other, view_.epoch(),
-                                          slots_of(task.partition), &ids_, settings_.exchange, now);
+  ExchangePlan plan{task.partition,           task.one,          task.other, view_.epoch(),
+                    slots_of(task.partition), settings_.exchange};
   Instant began = now;
-  const auto doubt = doubts_.find(task);
-  if (!lacks_something(task)) {
-    exchange->shorten_hashes();
-    if (doubt == doubts_.end()) {
-      exchange->doubt_a_few();
-    } else {
-      exchange->mend_only(std::move(doubt->second.leaves));
-      began = doubt->second.began;
-    }
+  auto doubt = doubts_.extract(task);
+  plan.shortens_hashes = !lacks_something(task);
+  plan.doubts_a_few = plan.shortens_hashes && !doubt;
+  if (plan.shortens_hashes && doubt) {
+    plan.suspected = std::move(doubt.mapped().leaves);
+    began = doubt.mapped().began;
   }
-  if (doubt != doubts_.end()) doubts_.erase(doubt);
-  tell_of_links(task, *exchange);
-  if (task.one == self_ && refills_beside_full_disk(task.partition))
-    exchange->refill_without_rounds();
-  exchange->copy_tables_at(&copy_pace_);
-  exchange->start(actions);
-  running_.push_back({std::move(exchange), task, began});
-}
-
-PartitionExchange* AntiEntropy::awaiting(msg::RequestId id) {
-  for (Running& running : running_)
-    if (running.exchange->awaits(id)) return running.exchange.get();
-  return nullptr;
-}
-
-void AntiEntropy::on_leaves(const msg::TreeLeavesTold& answer, Instant now,
-                            RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id)) exchange->on_leaves(answer, now, actions);
-  reap(now, actions);
-}
-
-void AntiEntropy::on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id))
-    exchange->on_keys(std::move(answer), now, actions);
-  reap(now, actions);
-}
-
-void AntiEntropy::on_fetched(msg::Fetched answer, Instant now, RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id)) {
-    exchange->on_fetched(std::move(answer), now, actions);
-    const auto& [member, time] = exchange->last_trip();
-    pace_of(member).on_answer(time);
-  }
-  reap(now, actions);
-}
-
-void AntiEntropy::on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id)) {
-    const bool is_beside_clients = serves_clients(answer.clients);
-    exchange->on_page(std::move(answer), now, actions);
-    for (const MemberNumber member : {self_, exchange->peer()}) {
-      Pace& pace = pace_of(member);
-      is_beside_clients ? pace.on_answer_beside_clients()
-                        : pace.on_answer(exchange->last_trip().time);
-    }
-  }
-  reap(now, actions);
-}
-
-void AntiEntropy::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
-  if (PartitionExchange* exchange = awaiting(answer.id)) exchange->on_merged(answer, now, actions);
-  reap(now, actions);
+  // The peer compares only with copies that count, and a refill must end with both being equal.
+  plan.peer_compares = task.one == self_ && !refills_.contains(task.partition) &&
+                       peers_.filled_slot(task.partition) == nullptr &&
+                       view_.is_up(task.other, DaemonKind::repair);
+  plan.refills_without_rounds = task.one == self_ && refills_beside_full_disk(task.partition);
+  calls_.enter(now, actions);
+  running_.push_back({exchange_partition(calls_, copy_pace_, std::move(plan)), task, began});
 }
 
 void AntiEntropy::reap(Instant now, RepairActions* actions) {
-  for (size_t i = 0; i < running_.size();) {
-    if (running_[i].exchange->state() == PartitionExchange::State::running) {
-      wake_ = std::min(wake_, running_[i].exchange->next_wake());
-      ++i;
+  for (auto next = running_.begin(); next != running_.end();) {
+    if (!next->exchange.is_done()) {
+      ++next;
       continue;
     }
-    const Running ended = std::move(running_[i]);
-    running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
-    counters_.records_moved += ended.exchange->records_moved();
-    counters_.records_streamed += ended.exchange->records_streamed();
-    if (peers_.is_between_dcs(ended.task))
-      counters_.records_moved_between_dcs += ended.exchange->records_moved();
-    counters_.bytes_moved += ended.exchange->bytes_moved();
-    note_refused_bytes(ended, now);
-    if (ended.exchange->state() == PartitionExchange::State::failed) {
-      ++counters_.failed;
-      if (refills_.began_after(ended.task.partition, now - settings_.refill_wait))
-        refills_begun_.erase(ended.task.partition);
-      pace_of(ended.task.other).on_failure();
-      const PartitionExchange& failed = *ended.exchange;
-      if (failed.only_lacks_agreement() && !failed.met_doubt() && !failed.is_partial())
-        proofs_.caught_up[ended.task] = {ended.began, !failed.peer_refills()};
-      // The kv-node then tries to mend it, and reports that it cannot.
-      if (ended.task.one == self_ && ended.exchange->cannot_skip_own_damage()) {
-        damaged_.note_salvage(ended.task.partition, ended.task.other,
-                              {.refills = ended.exchange->peer_refills()}, now);
-      }
-      continue;
-    }
-    if (ended.exchange->state() == PartitionExchange::State::salvaged) {
-      note_salvage(ended, now, actions);
-      continue;
-    }
-    if (ended.exchange->state() == PartitionExchange::State::in_doubt) {
-      const Instant look_at = now + settings_.second_look_after;
-      doubts_[ended.task] = {ended.exchange->differing_leaves(), ended.began, look_at};
-      wake_ = std::min(wake_, look_at);
-      continue;
-    }
-    if (ended.exchange->met_doubt() || ended.exchange->is_partial()) continue;
-    (ended.exchange->leaves_peer_behind() ? proofs_.taken_at : proofs_.equal_at)[ended.task] =
-        ended.began;
-    if (ended.task.one == self_ && !ended.exchange->peer_refills())
-      proofs_.whole_at[{ended.task.partition, ended.task.other}] = ended.began;
-    pay_debts(ended.task.partition, actions);
-    refills_.tell_if_level(ended.task.partition, actions);
+    Running ended = std::move(*next);
+    next = running_.erase(next);
+    conclude(ended, ended.exchange.take(), now, actions);
   }
   pump(now, actions);
 }
 
-/// A salvage pays no debt and proves nothing equal. A successor waits until its source is mended.
-void AntiEntropy::note_salvage(const Running& ended, Instant now, RepairActions* actions) {
+void AntiEntropy::conclude(const Running& ended, ExchangeResult result, Instant now,
+                           RepairActions* actions) {
+  using enum ExchangeResult::Outcome;
+  const RepairTask& task = ended.task;
+  counters_.records_moved += result.moved.records;
+  counters_.records_streamed += result.records_copied;
+  if (peers_.is_between_dcs(task)) counters_.records_moved_between_dcs += result.moved.records;
+  counters_.bytes_moved += result.moved.bytes;
+  note_refused_bytes(task, result, now);
+  if (result.outcome == failed) return note_failure(ended, result, now);
+  if (result.outcome == salvaged) return note_salvage(ended, result, now, actions);
+  if (result.outcome == in_doubt) {
+    const Instant look_at = now + settings_.second_look_after;
+    doubts_[task] = {std::move(result.differing_leaves), ended.began, look_at};
+    wake_ = std::min(wake_, look_at);
+    return;
+  }
+  if (result.met_doubt || result.is_partial) return;
+  (result.leaves_peer_behind ? proofs_.taken_at : proofs_.equal_at)[task] = ended.began;
+  if (task.one == self_ && !result.peer.refills)
+    proofs_.whole_at[{task.partition, task.other}] = ended.began;
+  pay_debts(task.partition, actions);
+  refills_.tell_if_level(task.partition, actions);
+}
+
+void AntiEntropy::note_failure(const Running& ended, const ExchangeResult& result, Instant now) {
   const auto& [partition, one, other] = ended.task;
-  const PartitionExchange& exchange = *ended.exchange;
-  if (one != self_ || exchange.met_doubt()) return;
+  ++counters_.failed;
+  if (refills_.began_after(partition, now - settings_.refill_wait)) refills_begun_.erase(partition);
+  pace_of(other).on_failure();
+  if (result.only_lacks_agreement && !result.met_doubt && !result.is_partial)
+    proofs_.caught_up[ended.task] = {ended.began, !result.peer.refills};
+  // The kv-node then tries to mend it, and reports that it cannot.
+  if (one == self_ && result.cannot_skip_own_damage)
+    damaged_.note_salvage(partition, other, {.refills = result.peer.refills}, now);
+}
+
+/// A salvage pays no debt and proves nothing equal. A successor waits until its source is mended.
+void AntiEntropy::note_salvage(const Running& ended, const ExchangeResult& result, Instant now,
+                               RepairActions* actions) {
+  const auto& [partition, one, other] = ended.task;
+  if (one != self_ || result.met_doubt) return;
   damaged_.note_salvage(partition, other,
-                        {.refills = exchange.peer_is_silent(),
-                         .is_damaged = exchange.peer_is_damaged(),
-                         .overlaps = exchange.peer_lacks_own_damaged_range(),
-                         .is_behind = exchange.leaves_peer_behind()},
+                        {.refills = result.peer.refills || result.peer.is_silent,
+                         .is_damaged = result.peer.is_damaged,
+                         .overlaps = result.peer_lacks_own_damaged_range(),
+                         .is_behind = result.leaves_peer_behind},
                         now);
   if (peers_.filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
   proofs_.taken_at[ended.task] = ended.began;
-  if (!exchange.peer_refills() &&
-      (!exchange.peer_is_damaged_in_own_gap() || KV_PLANTED(trust_damaged_copies)))
+  if (!result.peer.refills &&
+      (!result.peer_is_damaged_in_own_gap() || KV_PLANTED(trust_damaged_copies)))
     proofs_.whole_at[{partition, other}] = ended.began;
   refills_.tell_if_level(partition, actions);
 }

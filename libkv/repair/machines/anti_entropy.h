@@ -25,7 +25,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <set>
 #include <vector>
 
@@ -51,7 +50,7 @@ class AntiEntropy {
     /// A refill waits so long for what would make it cheaper: a near source that is suspected or
     /// fails, a suspected member whose votes on cp keys it needs, or its own member's kv-repair.
     Duration refill_wait = 3s;
-    PartitionExchange::Settings exchange;
+    ExchangeSettings exchange;
   };
   AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed);
   AntiEntropy(const AntiEntropy&) = delete;
@@ -61,22 +60,17 @@ class AntiEntropy {
   void on_tick(Instant now, RepairActions* actions);
   void on_transfers(const Transfers& transfers);
   void on_roots(const msg::TreeRootsTold& answer, Instant now, RepairActions* actions);
-  void on_leaves(const msg::TreeLeavesTold& answer, Instant now, RepairActions* actions);
-  void on_keys(msg::LeafKeysTold answer, Instant now, RepairActions* actions);
-  void on_fetched(msg::Fetched answer, Instant now, RepairActions* actions);
-  void on_page(msg::StreamPageTold answer, Instant now, RepairActions* actions);
-  void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
   void on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions);
+  /// Takes an answer for an exchange.
   template <typename Told>
-  void on_copy(Told answer, Instant now, RepairActions* actions) {
-    if (PartitionExchange* exchange = awaiting(answer.id)) {
-      exchange->on_copy(std::move(answer), now, actions);
-      pace_copies(*exchange);
-    }
+  void on_answer(Told answer, Instant now, RepairActions* actions) {
+    const std::optional<Calls::Trip> trip = calls_.on_answer(std::move(answer), now, actions);
+    if (trip && std::is_same_v<Told, msg::Fetched>) pace_of(trip->member).on_answer(trip->time);
+    if (trip && std::is_same_v<Told, msg::CopyPage>) pace_copies(trip->member);
     reap(now, actions);
   }
   void on_done(const msg::Done& answer, Instant now);
-  Instant next_wake() const { return wake_; }
+  Instant next_wake() const { return std::min(wake_, calls_.next_wake()); }
 
   struct Counters {
     uint64_t comparisons = 0, exchanges = 0, failed = 0, debts_paid = 0;
@@ -97,7 +91,7 @@ class AntiEntropy {
 
  private:
   struct Running {
-    std::unique_ptr<PartitionExchange> exchange;
+    Task<ExchangeResult> exchange;
     RepairTask task;
     Instant began;
   };
@@ -123,14 +117,13 @@ class AntiEntropy {
   void drop_outdated(const Comparison& comparison, RepairActions* actions);
   void note_losses(const msg::OwedTold& answer, Instant now);
   void enqueue(const RepairTask& task, bool urgent);
-  PartitionExchange::Slots slots_of(const PartitionKey& partition) const;
+  PartitionSlots slots_of(const PartitionKey& partition) const;
   bool is_left_to_peer(const RepairTask& task, Instant now) const;
-  void tell_of_links(const RepairTask& task, PartitionExchange& exchange) const;
   bool waits_for_nearer(const RepairTask& task, Instant now) const;
   bool waits_for_voters(const PartitionKey& partition, Instant now) const;
   Pace& pace_of(MemberNumber member);
-  void pace_copies(const PartitionExchange& exchange);
-  void note_refused_bytes(const Running& ended, Instant now);
+  void pace_copies(MemberNumber source);
+  void note_refused_bytes(const RepairTask& task, const ExchangeResult& result, Instant now);
   bool restores_own_replica(const RepairTask& task) const;
   bool rests_for_full_disk(const RepairTask& task, Instant now) const;
   bool lacks_something(const RepairTask& task) const;
@@ -140,10 +133,12 @@ class AntiEntropy {
   void pay_debts(const PartitionKey& partition, RepairActions* actions);
   void pump(Instant now, RepairActions* actions);
   void reap(Instant now, RepairActions* actions);
-  void note_salvage(const Running& ended, Instant now, RepairActions* actions);
+  void conclude(const Running& ended, ExchangeResult result, Instant now, RepairActions* actions);
+  void note_failure(const Running& ended, const ExchangeResult& result, Instant now);
+  void note_salvage(const Running& ended, const ExchangeResult& result, Instant now,
+                    RepairActions* actions);
   void look_after_damage(Instant now, RepairActions* actions);
   void forget_changed_rows(const View& next);
-  PartitionExchange* awaiting(msg::RequestId id);
   void ask_owed(Instant now, RepairActions* actions);
 
   const MemberNumber self_;
@@ -161,6 +156,8 @@ class AntiEntropy {
   std::map<MemberNumber, Comparison> comparing_;
   std::deque<RepairTask> queue_;
   std::set<RepairTask> queued_;
+  Calls calls_{ids_, settings_.answer_timeout};
+  CopyPace copy_pace_;
   std::vector<Running> running_;
   std::map<RepairTask, Doubt> doubts_;
   std::map<MemberNumber, Pace> paces_;       ///< By how quickly each node answers.
@@ -171,7 +168,6 @@ class AntiEntropy {
   /// Until when refills wait for a suspected member, and for the kv-repair of one that refills.
   std::map<MemberNumber, Instant> suspect_awaited_until_, repair_awaited_until_;
   DamagedCopies damaged_;
-  CopyPace copy_pace_;
   std::set<PartitionKey> outdated_;  ///< As the own kv-node has last listed them.
   msg::RequestId owed_id_ = 0;
   Instant owed_at_{};

@@ -14,8 +14,8 @@ namespace kv {
 using RepairMessage =
     std::variant<msg::Merge, msg::HintList, msg::HintStrikes, msg::TreeRoots, msg::TreeLeaves,
                  msg::LeafKeys, msg::Fetch, msg::OwedList, msg::OwedPaid, msg::Mend,
-                 msg::MoveStatus, msg::PurgeStatus, msg::DeadKeys, msg::Purge, msg::StreamPage,
-                 msg::DropCopy, msg::CopyRead, msg::CopyWrite>;
+                 msg::MoveStatus, msg::PurgeStatus, msg::DeadKeys, msg::Purge, msg::DropCopy,
+                 msg::CopyRead, msg::CopyWrite>;
 
 struct RepairActions {
   struct Send {

@@ -15,7 +15,6 @@ unit_tests += {'node': files(
   'maintenance/mending_test.cc',
   'maintenance/moves_test.cc',
   'maintenance/purges_test.cc',
-  'maintenance/stream_pages_test.cc',
   'maintenance/table_copy_test.cc',
   'partitions/record_tally_test.cc',
   'requests/change_polls_test.cc',

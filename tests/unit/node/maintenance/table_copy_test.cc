@@ -1,4 +1,4 @@
-// A TableCopy between replicas on real engines. Member 4 takes over the slot of member 1.
+// A table copy between replicas on real engines. Member 4 takes over the slot of member 1.
 #include "libkv/repair/machines/table_copy.h"
 
 #include <deque>
@@ -117,25 +117,26 @@ class TableCopyTest : public ::testing::Test {
   uint64_t copy(const std::function<bool(int, msg::CopyWrite&)>& before_write = {}) {
     RepairRequestIds ids(1);
     CopyPace pace;
-    TableCopy machine({kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &ids, &pace, {});
+    Calls calls(ids, 5s);
     RepairActions actions;
-    machine.start(&actions);
+    calls.enter({}, &actions);
+    Moved moved;
+    const Task<> task = copy_tables(calls, pace, {kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &moved);
     int writes = 0, reads = 0;
-    for (size_t i = 0; i < actions.sends.size() && !machine.has_ended(); ++i) {
-      RepairMessage message = actions.sends[i].message;
+    for (size_t i = 0; !task.is_done(); ++i) {
+      if (i == actions.sends.size()) calls.on_tick(calls.next_wake(), &actions);
+      RepairMessage message = actions.sends.at(i).message;
       CopyMember& to = members[actions.sends[i].to - 1];
       if (auto* write = std::get_if<msg::CopyWrite>(&message)) {
-        if (before_write && !before_write(writes++, *write)) return machine.records_moved();
-        machine.on(to.ask(*write), {}, &actions);
+        if (before_write && !before_write(writes++, *write)) break;
+        calls.on_answer(to.ask(*write), calls.now(), &actions);
       } else {
         msg::CopyPage page = to.ask(std::get<msg::CopyRead>(message));
         if (are_sources_busy && ++reads % 2 == 1) page.answer = Answer::busy;
-        machine.on(page, {}, &actions);
-        if (page.answer == Answer::busy) machine.on_tick(Instant() + 1s, &actions);
+        calls.on_answer(page, calls.now(), &actions);
       }
     }
-    EXPECT_TRUE(machine.has_ended());
-    return machine.records_moved();
+    return moved.records;
   }
 
   std::deque<CopyMember> members;

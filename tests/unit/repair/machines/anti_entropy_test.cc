@@ -9,6 +9,7 @@
 #include "libkv/protocol/first_map.h"
 #include "libkv/repair/machines/partition_exchange.h"
 #include "libkv/ring/map_change.h"
+#include "tests/unit/repair/machines/running_exchange.h"
 #include "tests/unit/repair/machines/told_leaves.h"
 
 namespace kv {
@@ -126,7 +127,7 @@ class AntiEntropyWorld {
       msg::TreeLeavesTold told;
       told.id = ask.id;
       told.leaves = {{1, 7}};
-      machine->on_leaves(told, now, actions);
+      machine->on_answer(told, now, actions);
     }
   }
 
@@ -155,7 +156,7 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
           roots.roots = {{world.partition(), hash, false}};
           machine.on_roots(roots, now, &actions);
         } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
-          machine.on_leaves(told_leaves(*nodes, TreeNodes{{3, hash}}), now, &actions);
+          machine.on_answer(told_leaves(*nodes, TreeNodes{{3, hash}}), now, &actions);
         }
       }
     }
@@ -244,7 +245,7 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
       leaves.refilling =
           to == world.slot(0) || (how.others_refill && !(how.one_is_whole && to == world.slot(1)));
       leaves.in_doubt = to != world.slot(0) && how.others_in_doubt;
-      machine.on_leaves(leaves, kNow, &actions);
+      machine.on_answer(leaves, kNow, &actions);
     }
     const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
     const bool is_level = !paid.empty() && !paid.back().second.level.empty();
@@ -294,7 +295,7 @@ TEST(AntiEntropy, ARefillEndsOnlyWhenTheMapHasRecordedASloppyLoss) {
           msg::TreeLeavesTold leaves;
           leaves.id = ask->id;
           leaves.refilling = send.to != world.slot(2);
-          machine.on_leaves(leaves, now, &actions);
+          machine.on_answer(leaves, now, &actions);
         }
       }
     }
@@ -331,7 +332,7 @@ class AcceptedLossTest : public ::testing::Test {
       msg::TreeLeavesTold leaves;
       leaves.id = nodes->id;
       leaves.refilling = refills;
-      machine_.on_leaves(leaves, now_, &actions_);
+      machine_.on_answer(leaves, now_, &actions_);
     } else if (const auto* paid = std::get_if<msg::OwedPaid>(&send.message)) {
       has_ended_ = has_ended_ || !paid->level.empty();
     }
@@ -384,23 +385,23 @@ RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
       } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
         msg::TreeLeavesTold leaves = told_leaves(*nodes, TreeNodes{{1, send.to}});
         leaves.answer = is_damaged && send.to == self ? Answer::corrupt : Answer::ok;
-        machine.on_leaves(leaves, now, &actions);
+        machine.on_answer(leaves, now, &actions);
       } else if (const auto* page = std::get_if<msg::LeafKeys>(&send.message)) {
         msg::LeafKeysTold keys;
         keys.id = page->id;
         if (send.to == self) keys.keys = {{7, SharedBytes("k"), digest_of(record)}};
-        machine.on_keys(keys, now, &actions);
+        machine.on_answer(keys, now, &actions);
       } else if (const auto* fetch = std::get_if<msg::Fetch>(&send.message)) {
         msg::Fetched fetched;
         fetched.id = fetch->id;
         fetched.records = {{Answer::ok, send.to == self ? record : Record()}};
-        machine.on_fetched(fetched, now, &actions);
+        machine.on_answer(fetched, now, &actions);
       } else if (const auto* merge = std::get_if<msg::Merge>(&send.message)) {
         msg::Merged merged;
         merged.id = merge->id;
         merged.answer = full.contains(send.to) ? Answer::no_space : Answer::ok;
         merged.digest = digest_of(record);
-        machine.on_merged(merged, now, &actions);
+        machine.on_answer(merged, now, &actions);
       }
     }
   }
@@ -470,7 +471,7 @@ TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
           machine.on_roots({ask.id, Answer::ok, 1, {{world.partition(), to, false}}}, now,
                            &actions);
         for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
-          machine.on_leaves(told_leaves(ask, TreeNodes{{1, to}}), now, &actions);
+          machine.on_answer(told_leaves(ask, TreeNodes{{1, to}}), now, &actions);
         }
       }
     }
@@ -541,23 +542,22 @@ TEST(AntiEntropy, AnExchangePaysNoDebtThatIsNewerThanItsBegin) {
 // What a peer says is a record of another kind must neither be merged nor end the process.
 TEST(AntiEntropy, RecordsOfTwoKindsAreNotMadeEqual) {
   const auto outcome = [](RecordKind mine, RecordKind theirs) {
-    RepairRequestIds ids(1);
     RepairActions actions;
-    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, kNow);
+    RunningExchange exchange;
     exchange.start(&actions);
     uint64_t leaf = 0;
     for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
       msg::TreeLeavesTold told;
       told.id = ask.id;
       told.leaves = {{1, ++leaf}};
-      exchange.on_leaves(told, kNow, &actions);
+      exchange.on_answer(told, kNow, &actions);
     }
     uint64_t digest = 0;
     for (const size_t asked : {0, 1}) {  // The own kv-node, then the peer.
       msg::LeafKeysTold told;
       told.id = AntiEntropyWorld::sent<msg::LeafKeys>(actions).at(asked).second.id;
       told.keys = {{7, SharedBytes("k"), {++digest, 0}}};
-      exchange.on_keys(told, kNow, &actions);
+      exchange.on_answer(told, kNow, &actions);
     }
     for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::Fetch>(actions)) {
       msg::Fetched told;
@@ -569,12 +569,12 @@ TEST(AntiEntropy, RecordsOfTwoKindsAreNotMadeEqual) {
       sibling.dot = {Actor(to, 1), 1};
       record.context.see(sibling.dot);
       record.siblings.push_back(sibling);
-      exchange.on_fetched(told, kNow, &actions);
+      exchange.on_answer(told, kNow, &actions);
     }
     const bool merged = !AntiEntropyWorld::sent<msg::Merge>(actions).empty();
     return std::make_pair(exchange.state(), merged);
   };
-  using State = PartitionExchange::State;
+  using State = RunningExchange::State;
   EXPECT_EQ(outcome(RecordKind::causal, RecordKind::causal), std::make_pair(State::running, true));
   EXPECT_EQ(outcome(RecordKind::causal, RecordKind::last_write_wins),
             std::make_pair(State::failed, false));
@@ -610,13 +610,13 @@ Duration rest_among(MemberNumber fillers) {
       msg::TreeLeavesTold told;
       told.id = ask.id;
       told.leaves = {{1, to}};
-      machine.on_leaves(told, now, &actions);
+      machine.on_answer(told, now, &actions);
     }
     for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::LeafKeys>(asked)) {
       msg::LeafKeysTold told;
       told.id = ask.id;
       told.keys = {{7, SharedBytes("k"), {to, 0}}};
-      machine.on_keys(told, now, &actions);
+      machine.on_answer(told, now, &actions);
     }
     for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::Fetch>(asked)) {
       now = kNow + 10ms;
@@ -624,7 +624,7 @@ Duration rest_among(MemberNumber fillers) {
       told.id = ask.id;
       told.records.resize(1);
       told.clients = 1000;
-      machine.on_fetched(told, now, &actions);
+      machine.on_answer(told, now, &actions);
     }
   }
   return machine.next_wake() - now;
@@ -654,7 +654,7 @@ TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
     msg::TreeLeavesTold refused;
     refused.id = ask.id;
     refused.answer = Answer::busy;
-    machine.on_leaves(refused, kNow, &actions);
+    machine.on_answer(refused, kNow, &actions);
   }
   world.answer_equal_roots(&machine, kNow, &asked);
   EXPECT_TRUE(AntiEntropyWorld::sent<msg::OwedPaid>(asked).empty());
@@ -754,7 +754,7 @@ TEST(AntiEntropy, ASuccessorFillsFromItsSlotsOwnerAlone) {
       msg::TreeLeavesTold told;
       told.id = ask.id;
       told.refilling = to == owner && owner_refills;
-      machine.on_leaves(told, now, &actions);
+      machine.on_answer(told, now, &actions);
     }
   };
   // What the owner lacks itself would be missing for good.
@@ -802,12 +802,12 @@ RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
         msg::TreeLeavesTold leaves = told_leaves(*ask, TreeNodes());
         leaves.answer = is_damaged ? Answer::corrupt : Answer::ok;
         leaves.refilling = !own.empty() && !is_damaged;
-        machine.on_leaves(leaves, now, &actions);
+        machine.on_answer(leaves, now, &actions);
       } else if (const auto* list = std::get_if<msg::LeafKeys>(&send.message)) {
         msg::LeafKeysTold keys;
         keys.id = list->id;
         keys.gaps = own;
-        machine.on_keys(keys, now, &actions);
+        machine.on_answer(keys, now, &actions);
       }
     }
   }
@@ -903,7 +903,7 @@ TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
       msg::TreeLeavesTold refused;
       refused.id = ask.id;
       refused.answer = Answer::busy;
-      machine.on_leaves(refused, kNow, &actions);
+      machine.on_answer(refused, kNow, &actions);
     }
     EXPECT_FALSE(far_is_asked()) << is_suspected;
     machine.on_tick(kNow + 3s, &actions);

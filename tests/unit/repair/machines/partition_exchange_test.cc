@@ -13,6 +13,8 @@
 #include "libkv/model/merkle_tree.h"
 #include "libkv/model/short_nodes.h"
 #include "libkv/repair/machines/pace.h"
+#include "libkv/repair/machines/page_size.h"
+#include "tests/unit/repair/machines/running_exchange.h"
 #include "tests/unit/repair/machines/told_leaves.h"
 
 namespace kv {
@@ -35,17 +37,18 @@ Record record_of(MemberNumber member, uint64_t counter) {
 /// third slot's copy is only asked about linearizable keys.
 class TwoCopies {
  public:
-  explicit TwoCopies(PartitionExchange::Slots slots = {{{1}, {2}, {3}}})
-      : slots_(std::move(slots)) {
-    exchange_.start(&actions_);
+  explicit TwoCopies(PartitionSlots slots = {{{1}, {2}, {3}}}) {
+    exchange_.plan.slots = std::move(slots);
+    exchange_.plan.settings = {2, 2};
   }
   Copy& copy(MemberNumber member) { return copies_[member - 1u]; }
-  PartitionExchange& exchange() { return exchange_; }
+  RunningExchange& exchange() { return exchange_; }
   size_t to_agree() const { return actions_.to_agree.size(); }
 
   /// Answers the oldest question; false if there is none, or if it is over.
   bool step() {
-    if (actions_.sends.empty() || exchange_.state() != PartitionExchange::State::running)
+    start();
+    if (actions_.sends.empty() || exchange_.state() != RunningExchange::State::running)
       return false;
     const RepairActions::Send asked = std::move(actions_.sends.front());
     actions_.sends.erase(actions_.sends.begin());
@@ -53,14 +56,20 @@ class TwoCopies {
     std::visit([&](const auto& message) { answer(asked.to, message); }, asked.message);
     return true;
   }
-  PartitionExchange::State run() {
+  RunningExchange::State run() {
     for (int steps = 0; step(); ++steps) {
-      if (steps == 10'000) return PartitionExchange::State::running;
+      if (steps == 10'000) return RunningExchange::State::running;
     }
     return exchange_.state();
   }
 
-  void tick(Duration later) { exchange_.on_tick(now + later, &actions_); }
+  void start() {
+    if (!std::exchange(has_started_, true)) exchange_.start(&actions_, now);
+  }
+  void tick(Duration later) {
+    start();
+    exchange_.calls.on_tick(now + later, &actions_);
+  }
 
   Instant now{};
   uint32_t clients = 0;  ///< Requests that the peer has of them in a second.
@@ -80,7 +89,7 @@ class TwoCopies {
     msg::TreeLeavesTold told;
     told.id = ask.id;
     told.leaves = {{3, at}};
-    exchange_.on_leaves(told, now, &actions_);
+    exchange_.on_answer(told, now, &actions_);
   }
   void answer(MemberNumber at, const msg::LeafKeys& ask) {
     msg::LeafKeysTold told;
@@ -106,7 +115,7 @@ class TwoCopies {
     if (at == 2) keys_told += told.keys.size();
     if (told.compared) told.keys.clear();
     told.clients = at == 2 ? clients : 0;
-    exchange_.on_keys(told, now, &actions_);
+    exchange_.on_answer(told, now, &actions_);
   }
   void answer(MemberNumber at, const msg::Fetch& ask) {
     msg::Fetched told;
@@ -123,7 +132,7 @@ class TwoCopies {
       if (at == 2) values_told += record.siblings.size();
       told.records.push_back({Answer::ok, record, rounds[at - 1u], at == silent});
     }
-    exchange_.on_fetched(told, now, &actions_);
+    exchange_.on_answer(told, now, &actions_);
   }
   void answer(MemberNumber at, const msg::Merge& ask) {
     msg::Merged merged;
@@ -139,7 +148,7 @@ class TwoCopies {
       held = merge(held, ask.record);
       merged.digest = digest_of(held);
     }
-    exchange_.on_merged(merged, now, &actions_);
+    exchange_.on_answer(merged, now, &actions_);
   }
   template <typename Other>
   void answer(MemberNumber, const Other&) {
@@ -148,9 +157,8 @@ class TwoCopies {
 
   Copy copies_[4];
   RepairActions actions_;
-  RepairRequestIds ids_{1};
-  const PartitionExchange::Slots slots_;
-  PartitionExchange exchange_{{1, 0}, 1, 2, 5, slots_, &ids_, {5s, 2, 2}, now};
+  RunningExchange exchange_;
+  bool has_started_ = false;
 };
 
 TEST(PartitionExchange, MakesCopiesEqualWhateverIsMissingWhere) {
@@ -164,7 +172,7 @@ TEST(PartitionExchange, MakesCopiesEqualWhateverIsMissingWhere) {
       }
       if (random.chance(0.3)) world.copy(1)[{key}] = world.copy(2)[{key}] = record_of(3, 1);
     }
-    ASSERT_EQ(world.run(), PartitionExchange::State::equal) << "seed " << seed;
+    ASSERT_EQ(world.run(), RunningExchange::State::equal) << "seed " << seed;
     EXPECT_EQ(world.copy(1), world.copy(2)) << "seed " << seed;
   }
 }
@@ -175,7 +183,7 @@ TEST(PartitionExchange, TheOldValueDoesNotTravelToTheNewOne) {
     world.copy(1)[key] = record_of(1, 2);
     world.copy(2)[key] = record_of(1, 1);
   }
-  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.run(), RunningExchange::State::equal);
   EXPECT_EQ(world.copy(1), world.copy(2));
   EXPECT_EQ(world.values_told, 0u);
 }
@@ -185,7 +193,7 @@ TEST(PartitionExchange, WhatANewerRecordDoesNotCoverIsFetchedAfterAll) {
   TwoCopies world;
   world.copy(1)["a"] = record_of(1, 2);
   world.copy(2)["a"] = record_of(2, 1);
-  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.run(), RunningExchange::State::equal);
   EXPECT_EQ(world.copy(1)["a"].siblings.size(), 2u);
   EXPECT_EQ(world.copy(1), world.copy(2));
 }
@@ -197,7 +205,7 @@ TEST(PartitionExchange, OnlyKeysThatAreNotAlikeAreTold) {
   world.copy(2)["c"] = record_of(3, 2);
   world.copy(2)["zz"] = record_of(3, 1);
   world.copy(2).erase("p");
-  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.run(), RunningExchange::State::equal);
   EXPECT_EQ(world.copy(1), world.copy(2));
   EXPECT_EQ(world.keys_told, 2u);
 }
@@ -207,7 +215,7 @@ TEST(PartitionExchange, FailsWhereAMergeWasRefusedThoughTheOthersAreMade) {
   TwoCopies world;
   for (const char* key : {"a", "b", "c", "d", "e"}) world.copy(1)[key] = record_of(1, 1);
   world.merges_refused = 1;
-  EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(world.run(), RunningExchange::State::failed);
   EXPECT_EQ(world.copy(2).size(), 4u);
 }
 
@@ -221,11 +229,11 @@ TEST(PartitionExchange, TakesAllThatAPeerWithAFullDiskHas) {
     }
     world.copy(2)["d"] = record_of(2, 1);
     if (full == 1) {
-      EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+      EXPECT_EQ(world.run(), RunningExchange::State::failed);
       continue;
     }
-    EXPECT_EQ(world.run(), PartitionExchange::State::equal);
-    EXPECT_TRUE(world.exchange().leaves_peer_behind());
+    EXPECT_EQ(world.run(), RunningExchange::State::equal);
+    EXPECT_TRUE(world.exchange().result().leaves_peer_behind);
     for (const char* key : {"a", "b", "c"}) EXPECT_EQ(world.copy(1)[key].siblings.size(), 2u);
     EXPECT_TRUE(world.copy(1).contains("d"));
   }
@@ -254,10 +262,9 @@ Record linearizable(uint64_t time) {
 size_t nodes_told(const MerkleTree (&trees)[2], bool shortens, std::vector<uint32_t>* leaves,
                   std::vector<uint32_t> suspected = {}) {
   RepairActions actions;
-  RepairRequestIds ids{1};
-  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
-  if (shortens) exchange.shorten_hashes();
-  if (!suspected.empty()) exchange.mend_only(std::move(suspected));
+  RunningExchange exchange;
+  if (shortens) exchange.plan.shortens_hashes = true;
+  if (!suspected.empty()) exchange.plan.suspected = std::move(suspected);
   exchange.start(&actions);
   size_t told_in_all = 0;
   while (!actions.sends.empty()) {
@@ -271,7 +278,7 @@ size_t nodes_told(const MerkleTree (&trees)[2], bool shortens, std::vector<uint3
     const msg::TreeLeavesTold told = told_leaves(ask, trees[asked.to - 1U]);
     told_in_all += told.leaves.size() + told.short_nodes.size() / sizeof(uint32_t);
     EXPECT_EQ(ask.salt != 0, shortens && (ask.level != 0 || !ask.leaves.empty()));
-    exchange.on_leaves(told, Instant(), &actions);
+    exchange.on_answer(told, Instant(), &actions);
   }
   return told_in_all;
 }
@@ -300,11 +307,10 @@ TEST(PartitionExchange, OnlyTheWayToWhatDiffersIsTold) {
   EXPECT_EQ(leaves, std::vector<uint32_t>{9'000});
 }
 
-/// The member that a stream fills, given the keys of the members 1 and 2; 0 if none begins.
-MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys) {
+/// The member that a table copy fills, given the keys of the members 1 and 2; 0 if none begins.
+MemberNumber copied_into(uint64_t own_keys, uint64_t peers_keys) {
   RepairActions actions;
-  RepairRequestIds ids{1};
-  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  RunningExchange exchange;
   exchange.start(&actions);
   for (const RepairActions::Send& asked : std::exchange(actions.sends, {})) {
     msg::TreeLeavesTold told;
@@ -312,71 +318,69 @@ MemberNumber streamed_into(uint64_t own_keys, uint64_t peers_keys) {
     told.level = 1;
     told.leaves = {{0, asked.to}};
     told.keys = asked.to == 1 ? own_keys : peers_keys;
-    exchange.on_leaves(told, Instant(), &actions);
+    exchange.on_answer(told, Instant(), &actions);
   }
-  const auto* keys = std::get_if<msg::LeafKeys>(&actions.sends.at(0).message);
-  return keys != nullptr && keys->all_leaves ? actions.sends[0].to : 0;
+  return std::holds_alternative<msg::CopyWrite>(actions.sends.at(0).message) ? actions.sends[0].to
+                                                                             : 0;
 }
 
-TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsAStream) {
-  EXPECT_EQ(streamed_into(0, 1000), 1);
-  EXPECT_EQ(streamed_into(1000, 500), 0);
-  EXPECT_EQ(streamed_into(0, 100), 0);
-  EXPECT_EQ(streamed_into(99'000, 100'000), 0);
+TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsATableCopy) {
+  EXPECT_EQ(copied_into(0, 1000), 1);
+  EXPECT_EQ(copied_into(1000, 500), 0);
+  EXPECT_EQ(copied_into(0, 100), 0);
+  EXPECT_EQ(copied_into(99'000, 100'000), 0);
 }
 
 TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {
   RepairActions actions;
-  RepairRequestIds ids(1);
-  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
-  exchange.shorten_hashes();
+  RunningExchange exchange;
+  exchange.plan.shortens_hashes = true;
   exchange.start(&actions);
   msg::TreeLeavesTold told;
   told.id = std::get<msg::TreeLeaves>(actions.sends.front().message).id;
   told.level = 1;
   told.short_nodes = std::string("\1\0\1\2\3", 5);
-  exchange.on_leaves(told, Instant(), &actions);
-  EXPECT_EQ(exchange.state(), PartitionExchange::State::failed);
+  exchange.on_answer(told, Instant(), &actions);
+  EXPECT_EQ(exchange.state(), RunningExchange::State::failed);
 }
 
 // Puts are on their way while the trees are compared.
 TEST(PartitionExchange, OnlyLeavesThatDifferedAtAnEarlierLookAreListed) {
   using Leaves = std::vector<std::pair<uint32_t, uint64_t>>;
-  using State = PartitionExchange::State;
+  using State = RunningExchange::State;
   const Leaves mine = {{3, 1}, {4, 1}, {5, 1}}, theirs = {{3, 1}, {4, 2}, {5, 2}};
   // How it ends, or which leaves are listed.
-  const auto exchange_with = [&](auto&& tell_what_to_do,
-                                 PartitionExchange::Settings settings = {}) {
-    RepairRequestIds ids(1);
+  const auto exchange_with = [&](auto&& tell_what_to_do, ExchangeSettings settings = {}) {
     RepairActions actions;
-    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, settings, Instant());
+    RunningExchange exchange;
+    exchange.plan.settings = settings;
     tell_what_to_do(exchange);
     exchange.start(&actions);
     for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
       msg::TreeLeaves ask = std::get<msg::TreeLeaves>(send.message);
       ask.level = 0;
       const msg::TreeLeavesTold told = told_leaves(ask, send.to == 1 ? mine : theirs);
-      exchange.on_leaves(told, Instant(), &actions);
+      exchange.on_answer(told, Instant(), &actions);
     }
     std::vector<uint32_t> leaves;
-    if (exchange.state() == State::in_doubt) leaves = exchange.differing_leaves();
+    if (exchange.state() == State::in_doubt) leaves = exchange.result().differing_leaves;
     if (!actions.sends.empty())
       leaves = std::get<msg::LeafKeys>(actions.sends.front().message).leaves;
     return std::make_pair(exchange.state(), leaves);
   };
   const std::vector<uint32_t> none, both = {4, 5}, one = {5};
-  EXPECT_EQ(exchange_with([](PartitionExchange&) {}), std::make_pair(State::running, both));
-  const auto doubt = [](PartitionExchange& exchange) { exchange.doubt_a_few(); };
+  EXPECT_EQ(exchange_with([](RunningExchange&) {}), std::make_pair(State::running, both));
+  const auto doubt = [](RunningExchange& exchange) { exchange.plan.doubts_a_few = true; };
   EXPECT_EQ(exchange_with(doubt), std::make_pair(State::in_doubt, both));
   EXPECT_EQ(exchange_with(doubt, {.doubted_max = 1}), std::make_pair(State::running, both));
-  EXPECT_EQ(exchange_with([](PartitionExchange& exchange) {
-              exchange.shorten_hashes();
-              exchange.mend_only({3, 5});
+  EXPECT_EQ(exchange_with([](RunningExchange& exchange) {
+              exchange.plan.shortens_hashes = true;
+              exchange.plan.suspected = std::vector<uint32_t>{3, 5};
             }),
             std::make_pair(State::running, one));
-  EXPECT_EQ(exchange_with([](PartitionExchange& exchange) {
-              exchange.shorten_hashes();
-              exchange.mend_only({3, 7});
+  EXPECT_EQ(exchange_with([](RunningExchange& exchange) {
+              exchange.plan.shortens_hashes = true;
+              exchange.plan.suspected = std::vector<uint32_t>{3, 7};
             }),
             std::make_pair(State::equal, none));
 }
@@ -385,21 +389,21 @@ TEST(PartitionExchange, OnlyLeavesThatDifferedAtAnEarlierLookAreListed) {
 TEST(PartitionExchange, OfLinearizableKeysOnlyWhatAMajorityHoldsIsCopied) {
   TwoCopies world;
   world.copy(2)["a"] = world.copy(3)["a"] = linearizable(4);
-  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.run(), RunningExchange::State::equal);
   EXPECT_EQ(world.copy(1)["a"], linearizable(4));
   EXPECT_EQ(world.to_agree(), 0u);
 
   TwoCopies stray;
   stray.copy(1)["a"] = stray.copy(3)["a"] = linearizable(4);
   stray.copy(2)["a"] = linearizable(5);
-  EXPECT_EQ(stray.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(stray.run(), RunningExchange::State::failed);
   EXPECT_EQ(stray.copy(1)["a"], linearizable(4));
   EXPECT_EQ(stray.to_agree(), 1u);
 
   TwoCopies refilled;
   refilled.silent = 3;
   refilled.copy(2)["a"] = refilled.copy(3)["a"] = linearizable(4);
-  EXPECT_EQ(refilled.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(refilled.run(), RunningExchange::State::failed);
   EXPECT_EQ(refilled.to_agree(), 1u);
 }
 
@@ -409,14 +413,14 @@ TEST(PartitionExchange, WhereNoRoundIsPossibleTheNewestLinearizableRecordIsCopie
   two.silent = 1;
   two.copy(1)["a"] = linearizable(5);
   two.copy(2)["a"] = linearizable(4);
-  EXPECT_EQ(two.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(two.run(), RunningExchange::State::equal);
   EXPECT_EQ(two.copy(2)["a"], linearizable(5));
 
   TwoCopies moving({.slots = {{2}, {3, 1, SlotStage::write_both}}});
   moving.silent = 1;
   moving.copy(2)["a"] = linearizable(4);
   moving.copy(3)["a"] = linearizable(5);
-  EXPECT_EQ(moving.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(moving.run(), RunningExchange::State::equal);
   EXPECT_EQ(moving.copy(1)["a"], linearizable(5));
 }
 
@@ -427,8 +431,8 @@ TEST(PartitionExchange, ARefillNeedsNoRoundThatAFullDiskWouldRefuse) {
     world.full = 2;
     world.copy(2)["a"] = linearizable(4);
     world.copy(3)["a"] = linearizable(5);
-    if (without_rounds) world.exchange().refill_without_rounds();
-    EXPECT_EQ(world.run() == PartitionExchange::State::equal, without_rounds);
+    if (without_rounds) world.exchange().plan.refills_without_rounds = true;
+    EXPECT_EQ(world.run() == RunningExchange::State::equal, without_rounds);
     EXPECT_EQ(world.copy(1)["a"], without_rounds ? linearizable(5) : Record());
     EXPECT_EQ(world.copy(2)["a"], linearizable(4));
   }
@@ -441,7 +445,7 @@ TEST(PartitionExchange, ASuccessorBesideAFullDiskCopiesOnlyWhatBreaksNoPromise) 
     world.full = 2;
     world.copy(2)["a"] = linearizable(4);
     world.copy(3)["a"] = linearizable(5);
-    world.exchange().refill_without_rounds();
+    world.exchange().plan.refills_without_rounds = true;
     world.run();
     return std::pair(world.copy(1)["a"], world.to_agree());
   };
@@ -462,7 +466,7 @@ TEST(PartitionExchange, AsksForNoRoundThatAFullDiskWouldRefuse) {
     Sibling& newest = world.copy(1)["a"].siblings.at(0);
     newest.tombstone = is_tombstone;
     if (!is_tombstone) newest.value = SharedBytes("new");
-    EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+    EXPECT_EQ(world.run(), RunningExchange::State::failed);
     return world.to_agree();
   };
   EXPECT_EQ(rounds({2}, 3, false), 0U);
@@ -478,7 +482,7 @@ TEST(PartitionExchange, TheSuccessorOfADeadOwnerDoesNotHelpARound) {
     TwoCopies world({.slots = {{1}, {2}, {3, 4, stage}}, .dead = {3}, .full = {2}});
     world.copy(1)["a"] = linearizable(5);
     world.copy(1)["a"].siblings.at(0).value = SharedBytes("new");
-    EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+    EXPECT_EQ(world.run(), RunningExchange::State::failed);
     EXPECT_EQ(world.to_agree(), 0U);
   }
 }
@@ -489,7 +493,7 @@ TEST(PartitionExchange, TheFilledSuccessorOfADeadOwnerIsASourceOfARefill) {
     TwoCopies world({.slots = {{1}, {2}, {4, 3, stage}}, .dead = {4}});
     world.silent = 1;
     world.copy(2)["a"] = world.copy(3)["a"] = linearizable(4);
-    EXPECT_EQ(world.run() == PartitionExchange::State::equal, stage == SlotStage::read_new);
+    EXPECT_EQ(world.run() == RunningExchange::State::equal, stage == SlotStage::read_new);
   }
 }
 
@@ -514,7 +518,7 @@ TEST(PartitionExchange, RecordsThatDoNotFitIntoAnAnswerAreFetchedAgain) {
       const MemberNumber holder = random.chance(0.5) ? 1 : 2;
       all[{key}] = world.copy(holder)[{key}] = world.copy(3)[{key}] = linearizable(4);
     }
-    ASSERT_EQ(world.run(), PartitionExchange::State::equal) << "seed " << seed;
+    ASSERT_EQ(world.run(), RunningExchange::State::equal) << "seed " << seed;
     EXPECT_EQ(world.copy(1), all) << "seed " << seed;
     EXPECT_EQ(world.copy(2) == all, world.full == 0) << "seed " << seed;
   }
@@ -528,10 +532,10 @@ TEST(PartitionExchange, GoesOnWithoutAThirdSlotThatDoesNotAnswer) {
     world.copy(2)["a"] = linearizable(4);
     world.copy(3)["a"] = linearizable(5);
     for (const char* key : {"x", "y", "z"}) world.copy(2)[key] = record_of(2, 1);
-    EXPECT_EQ(world.run(), PartitionExchange::State::running);
+    EXPECT_EQ(world.run(), RunningExchange::State::running);
     world.tick(6s);
     // The linearizable key needs the third slot, which may have a newer record.
-    EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+    EXPECT_EQ(world.run(), RunningExchange::State::failed);
     EXPECT_EQ(world.to_agree(), 1U);
     EXPECT_FALSE(world.copy(1).contains("a"));
     EXPECT_EQ(world.copy(1).size(), 3U);
@@ -542,7 +546,7 @@ TEST(PartitionExchange, FailsIfARecordIsRefusedEvenAlone) {
   TwoCopies world;
   world.fitting = [](MemberNumber, size_t asked) { return asked; };
   for (const char* key : {"a", "b", "c"}) world.copy(1)[key] = record_of(1, 1);
-  EXPECT_EQ(world.run(), PartitionExchange::State::failed);
+  EXPECT_EQ(world.run(), RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, ADeadMemberIsNoConsentToTheLossOfAnotherCopy) {
@@ -550,7 +554,7 @@ TEST(PartitionExchange, ADeadMemberIsNoConsentToTheLossOfAnotherCopy) {
     TwoCopies world({.slots = {{1}, {2}, {3}}, .dead = {3}, .loss_is_accepted = is_accepted});
     world.silent = 1;
     world.copy(2)["a"] = linearizable(4);
-    EXPECT_EQ(world.run() == PartitionExchange::State::equal, is_accepted);
+    EXPECT_EQ(world.run() == RunningExchange::State::equal, is_accepted);
     EXPECT_EQ(world.copy(1).contains("a"), is_accepted);
   }
 }
@@ -562,43 +566,42 @@ TEST(PartitionExchange, RestsBetweenFetchesWhereClientsAreServed) {
   const Duration trip = 2ms;
   while (world.step()) world.now += trip;
   ASSERT_EQ(world.copy(2).size(), 2u);
-  ASSERT_EQ(world.exchange().state(), PartitionExchange::State::running);
-  const Instant wake = world.exchange().next_wake();
+  ASSERT_EQ(world.exchange().state(), RunningExchange::State::running);
+  const Instant wake = world.exchange().calls.next_wake();
   EXPECT_GE(wake - world.now, 4 * trip);
   world.tick(wake - world.now - 1ns);
   EXPECT_FALSE(world.step());
   world.clients = 0;
   world.now = wake;
   world.tick(0s);
-  EXPECT_EQ(world.run(), PartitionExchange::State::equal);
+  EXPECT_EQ(world.run(), RunningExchange::State::equal);
   EXPECT_EQ(world.copy(2).size(), 4u);
 }
 
 // Each answer gives the exchange more time, so that one that never gets on would never end.
 TEST(PartitionExchange, AnswersThatLeadNowhereEndIt) {
-  RepairRequestIds ids(1);
   // Answers as `answer` does until it is over, or has asked ten times.
-  const auto run = [&ids](auto&& answer) {
+  const auto run = [](auto&& answer) {
     RepairActions actions;
-    PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+    RunningExchange exchange;
     exchange.start(&actions);
-    for (int i = 0; i < 10 && exchange.state() == PartitionExchange::State::running; ++i)
+    for (int i = 0; i < 10 && exchange.state() == RunningExchange::State::running; ++i)
       for (const RepairActions::Send& send : std::exchange(actions.sends, {}))
         answer(exchange, send, &actions);
     return exchange.state();
   };
-  const auto tell_leaves = [](PartitionExchange& exchange, const RepairActions::Send& send,
+  const auto tell_leaves = [](RunningExchange& exchange, const RepairActions::Send& send,
                               uint8_t peers_level, RepairActions* actions) {
     msg::TreeLeavesTold told;
     told.id = std::get<msg::TreeLeaves>(send.message).id;
     told.leaves = {{1, send.to}};
     told.level = send.to == 2 ? peers_level : 0;
-    exchange.on_leaves(told, Instant(), actions);
+    exchange.on_answer(told, Instant(), actions);
   };
   EXPECT_EQ(run([&](auto& exchange, const auto& send, auto* actions) {
               tell_leaves(exchange, send, 2, actions);
             }),
-            PartitionExchange::State::failed);
+            RunningExchange::State::failed);
   EXPECT_EQ(run([&](auto& exchange, const auto& send, auto* actions) {
               const auto* asked = std::get_if<msg::LeafKeys>(&send.message);
               if (asked == nullptr) return tell_leaves(exchange, send, 0, actions);
@@ -607,30 +610,29 @@ TEST(PartitionExchange, AnswersThatLeadNowhereEndIt) {
               told.compared = send.to == 2;
               told.more = send.to == 1;
               if (told.more) told.keys = {{7, SharedBytes("k"), {}}};  // The same page again.
-              exchange.on_keys(told, Instant(), actions);
+              exchange.on_answer(told, Instant(), actions);
             }),
-            PartitionExchange::State::failed);
+            RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, AnAnswerThatListsKeysInBothWaysFailsIt) {
-  RepairRequestIds ids(1);
   RepairActions actions;
-  PartitionExchange exchange({1, 0}, 1, 2, 5, {}, &ids, {}, Instant());
+  RunningExchange exchange;
   exchange.start(&actions);
   for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
     msg::TreeLeavesTold told;
     told.id = std::get<msg::TreeLeaves>(send.message).id;
     told.leaves = {{1, send.to}};
-    exchange.on_leaves(told, Instant(), &actions);
+    exchange.on_answer(told, Instant(), &actions);
   }
   for (const bool compared : {false, true}) {
     msg::LeafKeysTold told;
     told.id = std::get<msg::LeafKeys>(actions.sends.back().message).id;
     told.keys = {{7, SharedBytes("k"), {}}};
     told.compared = compared;
-    exchange.on_keys(told, Instant(), &actions);
+    exchange.on_answer(told, Instant(), &actions);
   }
-  EXPECT_EQ(exchange.state(), PartitionExchange::State::failed);
+  EXPECT_EQ(exchange.state(), RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, MembersThatFillCopiesTogetherShareWhatOneAloneWouldDo) {
@@ -644,31 +646,32 @@ TEST(PartitionExchange, MayTakeLongAsLongAsAnswersCome) {
   TwoCopies world;
   for (const char* key : {"a", "b", "c", "d", "e"}) world.copy(1)[key] = record_of(1, 1);
   for (int i = 0; i < 10; ++i) {
-    world.now += 5s;
+    world.tick(2s);
+    world.now += 2s;
     ASSERT_TRUE(world.step()) << i;
-    world.tick(5s);
-    ASSERT_EQ(world.exchange().state(), PartitionExchange::State::running) << i;
   }
-  world.tick(5s + 1ns);
-  EXPECT_EQ(world.exchange().state(), PartitionExchange::State::failed);
+  world.tick(5s);
+  EXPECT_EQ(world.exchange().state(), RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, DoesNotTimeOutWhileThePeersLinkIsBusy) {
   TwoCopies two;
-  two.exchange().on_transfers({{{2, {.busy_until = two.now + 60s}}}});
+  ASSERT_TRUE(two.step());  // The own kv-node answers.
+  two.exchange().calls.on_transfers({{{2, {.busy_until = two.now + 60s}}}});
   two.tick(60s);
-  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::running);
+  EXPECT_EQ(two.exchange().state(), RunningExchange::State::running);
   two.tick(66s);
-  EXPECT_EQ(two.exchange().state(), PartitionExchange::State::failed);
+  EXPECT_EQ(two.exchange().state(), RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, WhatIsLeftForThePeerToFetchProvesNothing) {
   TwoCopies two;
   two.copy(1)["mine"] = record_of(1, 1);
   two.copy(2)["theirs"] = record_of(2, 1);
-  two.exchange().let_peer_fetch(true);
+  two.exchange().plan.peer_compares = true;
+  two.exchange().calls.on_transfers({{{2, {.bytes_per_second = 1000}}}});
   two.run();
-  EXPECT_TRUE(two.exchange().is_partial());
+  EXPECT_TRUE(two.exchange().result().is_partial);
   EXPECT_TRUE(two.copy(1).contains("theirs"));
   EXPECT_FALSE(two.copy(2).contains("mine"));
 }
