@@ -17,6 +17,7 @@ room_sources += files(
   'processor_use.cc',
   'random.cc',
   'result.cc',
+  'scheduler.cc',
   'scratch_file_system.cc',
   'terminal_text.cc',
   'utf8.cc',
@@ -30,6 +31,8 @@ separate_sources += files(
   'stderr_log.cc',
   'thread_executor.cc',
 )
+# Only programs that format text then link the formatters.
+separate_sources += files('formatted.cc')
 # A changed threshold then recompiles nothing else.
 separate_sources += files('thresholds.cc')
 separate_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')

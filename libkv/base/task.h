@@ -1,10 +1,9 @@
 // A coroutine for work of several steps, so that the compiler keeps its place. It has no clock,
-// thread or socket of its own: whoever has what it awaits resumes it (repair/machines/calls.h).
+// thread or socket of its own: whoever has what it awaits resumes it (scheduler.h).
 //
 // - A task begins when it is called, and runs until it must wait. To wait for several, call them
 //   all, and then await each.
-// - Destroying a task cancels it, with all that it awaits. A task must not cause its own
-// destruction.
+// - Destroying a task cancels it, with all that it awaits. No task may destroy itself.
 // - Its references must outlive it. So a lambda with captures must not be a coroutine.
 // - Anything that it has checked may have changed after a co_await.
 //

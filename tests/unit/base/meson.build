@@ -7,6 +7,7 @@ unit_tests += {'base': files(
   'processor_use_test.cc',
   'posix_file_system_test.cc',
   'read_ring_test.cc',
+  'scheduler_test.cc',
   'scratch_file_system_test.cc',
   'stderr_log_test.cc',
   'thread_executor_test.cc',
