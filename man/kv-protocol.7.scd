@@ -307,7 +307,7 @@ coordinators set _handed\_on_. _mode_ selects the siblings to replace (2 is _inv
 
 The value expires _ttl_ after it is minted; 0 selects the keyspace's ttl, if any. A nonzero _expires\_at_ overrides _ttl_.
 With _never\_expires_, the value never expires, whatever the other fields and the keyspace say. A nonzero _earlier\_expiry_ is the
-expiry of the value that the put edits. It applies only if _ttl_ and _expires\_at_ are 0, and the keyspace has no ttl.
+expiry of the value that the put edits. It applies only if _ttl_ and _expires\_at_ are 0, unless the keyspace's ttl ends later.
 _restores_ marks a sibling from a backup, for which the higher limit on siblings applies (*LIMITS*).
 
 In *PutDone*, _slots_ is the number of replicas that have the value on disk, and _needed_ is W. _hints_ is the number of fallbacks

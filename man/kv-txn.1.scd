@@ -28,7 +28,7 @@ its pipeline fails, nothing is stored (FILTERS in *kv-update*(1)). *jq* gives nu
 deletes _ann_.
 
 A changed value gets the expiry of *--ttl* or *--no-expiry*. Without these options, a permanent value stays permanent. Any other
-value gets the keyspace's time to live if there is one, and otherwise keeps its expiry.
+value keeps its expiry, or gets the keyspace's time to live if that ends later.
 
 An unchanged value keeps its expiry, unless *--ttl* or *--no-expiry* moves it later. It is never shortened, and a permanent value
 stays permanent. *--ttl* needs the cluster's time for this comparison, and exits 3 without it.
@@ -75,7 +75,7 @@ unless its last input fails, so use *jq -s*.
 ## Expiry
 
 A line without a _value_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
-edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live starts again. To give such a line an exact
+edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live can extend its _expiry_. To give such a line an exact
 time, delete its _source_. The value of any other line gets the first of these that is given:
 
 . No expiry, with *--no-expiry*.

@@ -18,8 +18,8 @@ $ kv-update hits --add 1
 $ kv-update account:7 --with 'jq -c ".balance -= 5"'
 ```
 
-The value keeps its expiry, or lack of one. If the keyspace has a time to live, a new key gets it, and *--with* restarts it for an
-expiring value.
+The value keeps its expiry, or lack of one. If the keyspace has a time to live, a new key gets it, and *--with* restarts it for a
+value that would expire sooner.
 
 Alone, *--ttl* and *--no-expiry* change only the expiry. This also works in an ap keyspace, where a concurrent write becomes a
 sibling, but not in an lww keyspace.

@@ -170,7 +170,7 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
     return no("a value of " + std::to_string(request.value.size()) +
               " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
               " (value_bytes_max)");
-  if (!request.tombstone) resolve_expiry(keyspace, &request);
+  if (!request.tombstone) resolve_expiry(keyspace, wall_, &request);
   const bool needs_time = keyspace.last_write_wins || (!request.tombstone && will_expire(request));
   if (watch_.clock().is_disputed() && needs_time)
     return refuse<msg::PutDone>(client, request.id, Answer::unavailable, kTimeIsDisputed);

@@ -76,7 +76,7 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
     return no(Answer::denied, read_only_text(keyspace.name));
   if (writes(request) && request.put.client == 0)
     return no(Answer::invalid, "a transaction that writes needs a put id");
-  for (msg::TxnKey& key : request.keys) resolve_expiry(keyspace, &key);
+  for (msg::TxnKey& key : request.keys) resolve_expiry(keyspace, at.wall, &key);
   const auto expires = [](const msg::TxnKey& key) {
     return key.action == msg::TxnAction::put && will_expire(key);
   };

@@ -124,7 +124,10 @@ expiries() {
   assert_equal "$(expiries)" "$(date -d 2051-01-31T12:00:00Z +%s)"
   kv-keyspace alter "$KV_KEYSPACE" --ttl 1h
   edit_all
-  (($(db get_expiry count) <= EPOCHSECONDS + 3601))
+  assert_equal "$(expiries)" "$(date -d 2051-01-31T12:00:00Z +%s)"
+  kv-update count --ttl 10m
+  edit_all
+  (($(db get_expiry count) > EPOCHSECONDS + 1800 && $(db get_expiry count) <= EPOCHSECONDS + 3601))
   edit_all ttl=never
   edit_all
   assert_equal "$(expiries)" '(none)'

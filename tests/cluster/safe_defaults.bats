@@ -61,7 +61,7 @@ edit_each() {
   kv-txn txn --with 'jq ".txn |= tonumber + 1"' "$@"
 }
 
-@test "an edit keeps the expiry, also never, and --with renews it in a keyspace with a ttl" {
+@test "an edit keeps the expiry, also never, and a keyspace ttl renews it but never shortens it" {
   use_keyspaces
   export KV_KEYSPACE=$cp
   printf '{"key":"%s","value":"1","expiry":"2051-01-31T13:00:00+01:00"}\n' add with txn | kv-put --jsonl
@@ -72,7 +72,18 @@ edit_each() {
   [[ $(expiry_of txn) != 2051* ]]
   kv-keyspace alter "$cp" --ttl 1h
   edit_each
-  assert_equal "$(expiry_of add with txn | grep -n ^2051 | cut -c 1-2) $(expiry_of with txn | grep -c ^20)" '1: 2'
+  kv-get --jsonl with | kv-txn --jsonl
+  assert_equal "$(expiry_of add with | uniq)" 2051-01-31T12:00:00.000000Z
+  kv-get --jsonl txn | jq -c '.expiry = "2052-01-01T00:00:00Z"' | kv-txn --jsonl
+  edit_each
+  assert_equal "$(expiry_of txn)" 2052-01-01T00:00:00.000000Z
+  edit_each --ttl 10m
+  edit_each
+  local key renewed=()
+  for key in add with txn; do
+    (($(date -d "$(expiry_of "$key")" +%s) < EPOCHSECONDS + 1800)) || renewed+=("$key")
+  done
+  assert_equal "${renewed[*]}" 'with txn'
   edit_each --no-expiry
   edit_each
   kv-txn --jsonl <<<'{"key":"txn"}' | kv-txn --jsonl
@@ -80,7 +91,7 @@ edit_each() {
   assert_equal "$(expiry_of add with txn | uniq)" null
   edit_each --ttl 1h
   kv-update add --no-expiry
-  assert_equal "$(expiry_of add with txn | cut -c 1-2 | xargs) $(kv-get add)" 'nu 20 20 6'
+  assert_equal "$(expiry_of add with txn | cut -c 1-2 | xargs) $(kv-get add)" 'nu 20 20 9'
 
   export KV_KEYSPACE=$ap
   kv-keyspace alter "$ap" --ttl 1h
