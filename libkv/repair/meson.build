@@ -1,6 +1,7 @@
 room_sources += files(
   'machines/calls.cc',
   'machines/damaged_copies.cc',
+  'machines/dead_key_lists.cc',
   'repair_service.cc',
   'machines/anti_entropy.cc',
   'machines/hint_replay.cc',
@@ -13,5 +14,6 @@ room_sources += files(
   'machines/register_choice.cc',
   'machines/repair_debts.cc',
   'machines/round_queue.cc',
+  'machines/silent_members.cc',
   'machines/table_copy.cc',
 )

@@ -8,11 +8,8 @@
 namespace kv {
 
 namespace {
-// The machines' own stretches of request ids: answers are routed by them.
-constexpr uint16_t kHintMachine = 1;
-constexpr uint16_t kAntiEntropyMachine = 2;
-constexpr uint16_t kMover = 3;
-constexpr uint16_t kPurger = 4;
+template <typename Message, typename... Some>
+concept OneOf = (std::same_as<Message, Some> || ...);
 
 Report report_of(const std::set<PurgeObstacle>& obstacles) {
   Report all = Report::array();
@@ -43,13 +40,13 @@ RepairService::RepairService(Environment& environment, Transport& transport, con
       self_(self),
       outbox_(transport),
       watch_(environment, DaemonKind::repair, self, nullptr, transport, outbox_),
-      hints_(self.number, RepairRequestIds(kHintMachine), settings.hints),
-      anti_entropy_(self.number, RepairRequestIds(kAntiEntropyMachine), settings.anti_entropy,
-                    environment.entropy()),
-      mover_(self.number, RepairRequestIds(kMover), settings.moves),
-      purger_(self.number, RepairRequestIds(kPurger), settings.purges),
-      rounds_(self.number),
-      process_(environment.entropy()) {}
+      process_(environment.entropy()),
+      calls_(process_ / 2),
+      hints_(self.number, calls_, settings.hints),
+      anti_entropy_(self.number, calls_, settings.anti_entropy, environment.entropy()),
+      mover_(self.number, calls_, settings.moves),
+      purger_(self.number, calls_, settings.purges),
+      rounds_(self.number) {}
 
 /// Takes the messages of one frame.
 struct RepairService::Receiver {
@@ -57,68 +54,22 @@ struct RepairService::Receiver {
   PeerId from;
   Instant now;
 
-  /// Hands an answer to a machine, and does what that asks for.
-  template <typename Act>
-  void act(Act&& hand_in) {
-    RepairActions actions;
-    hand_in(&actions);
-    service.perform(std::move(actions));
-  }
-
-  template <typename Told>
-  void to_exchange(Told told) {
-    act([&](RepairActions* actions) {
-      service.anti_entropy_.on_answer(std::move(told), now, actions);
-    });
-  }
-
   void on(msg::ViewTold&& told) {
-    if (service.watch_.on_view_told(told, now)) service.on_view(now);
+    if (service.watch_.on_view_told(told, now)) service.on_view();
   }
   void on(msg::MapPull&& pull) { service.watch_.on_map_pull(pull, from); }
   void on(msg::MapPush&& push) {
-    if (service.watch_.on_map_push(push)) service.on_view(now);
+    if (service.watch_.on_map_push(push)) service.on_view();
   }
-  void on(msg::HintsListed&& listed) {
-    act([&](RepairActions* actions) { service.hints_.on_hints(listed, now, actions); });
-  }
-  void on(msg::Merged&& merged) {
-    const bool is_hint = RepairRequestIds::machine_of(merged.id) == kHintMachine;
-    act([&](RepairActions* actions) {
-      if (is_hint) return service.hints_.on_merged(merged, now, actions);
-      service.anti_entropy_.on_answer(merged, now, actions);
-    });
-    service.watch_.want(merged.epoch);
-  }
-  void on(msg::TreeRootsTold&& told) {
-    act([&](RepairActions* actions) { service.anti_entropy_.on_roots(told, now, actions); });
-  }
-  void on(msg::LeafKeysTold&& told) {
-    if (RepairRequestIds::machine_of(told.id) != kPurger) return to_exchange(std::move(told));
-    act([&](RepairActions* actions) { service.purger_.on_keys(std::move(told), now, actions); });
-  }
-  void on(msg::TreeLeavesTold&& told) { to_exchange(std::move(told)); }
-  void on(msg::Fetched&& told) { to_exchange(std::move(told)); }
-  void on(msg::CopyPage&& told) { to_exchange(std::move(told)); }
-  void on(msg::CopyWritten&& told) { to_exchange(std::move(told)); }
-  void on(msg::OwedTold&& told) {
-    act([&](RepairActions* actions) { service.anti_entropy_.on_owed(told, now, actions); });
-  }
-  void on(msg::MoveStatusTold&& told) {
-    act([&](RepairActions* actions) { service.mover_.on_status(told, now, actions); });
-  }
-  void on(msg::PurgeStatusTold&& told) {
-    act([&](RepairActions* actions) { service.purger_.on_status(told, now, actions); });
-  }
-  void on(msg::Done&& done) {
-    service.anti_entropy_.on_done(done, now);
-    act([&](RepairActions* actions) { service.purger_.on_done(done, now, actions); });
+  template <OneOf<msg::HintsListed, msg::Merged, msg::TreeRootsTold, msg::TreeLeavesTold,
+                  msg::LeafKeysTold, msg::Fetched, msg::CopyPage, msg::CopyWritten, msg::OwedTold,
+                  msg::MoveStatusTold, msg::PurgeStatusTold, msg::Done, msg::Proposed>
+                Told>
+  void on(Told&& told) {
+    if constexpr (std::same_as<Told, msg::Merged>) service.watch_.want(told.epoch);
+    if (service.calls_.on_answer(std::forward<Told>(told), now)) service.perform();
   }
   void on(msg::GetDone&& done) { service.rounds_.on_done(done); }
-  void on(msg::Proposed&& proposed) {
-    service.mover_.on_proposed(proposed, now);
-    service.purger_.on_proposed(proposed, now);
-  }
   void on(msg::HelloDone&& told) { service.outbox_.note_capabilities(from, told.capabilities); }
   void on(msg::Hello&& hello) {
     service.outbox_.add(
@@ -148,51 +99,48 @@ struct RepairService::Receiver {
   Report purge_now(const Report& arguments) {
     Purger& purger = service.purger_;
     const bool begins = arguments.find("begin") != nullptr && service.watch_.map();
-    if (begins) purger.purge_now(now);
+    if (begins) purger.purge_now();
     Report report = Report::object().set("process", service.process_).set("begun", begins);
     report.set("leads", purger.own_share().any()).set("left", purger.asked_left());
     return report.set("obstacles", report_of(purger.asked_obstacles()));
   }
   Report compare_now(const Report&) {
-    act([&](RepairActions* actions) { service.anti_entropy_.compare_now(now, actions); });
+    service.anti_entropy_.compare_now();
     return service.proofs(now);
   }
 };
 
 void RepairService::on_frame(PeerId from, Frame frame, Instant now) {
+  calls_.set_now(now);
   const Epoch epoch = dispatch(from, frame, now, watch_.identity(), watch_.cluster(),
                                environment_.log, &counters_, Receiver{*this, from, now});
   watch_.want(epoch, from, now);
+  calls_.run_woken(now);
+  perform();
 }
 
-void RepairService::on_view(Instant now) {
-  RepairActions actions;
-  hints_.on_view(watch_.view(), now, &actions);
-  anti_entropy_.on_view(watch_.view(), now, &actions);
-  mover_.on_view(watch_.view(), now, &actions);
-  purger_.on_view(watch_.view(), now, &actions);
-  perform(std::move(actions));
+void RepairService::on_view() {
+  hints_.on_view(watch_.view());
+  anti_entropy_.on_view(watch_.view());
+  mover_.on_view(watch_.view());
+  purger_.on_view(watch_.view());
+  calls_.run_woken(calls_.now());
+  perform();
 }
 
 Instant RepairService::next_wake() const {
-  return std::min({watch_.next_wake(), hints_.next_wake(), anti_entropy_.next_wake(),
-                   mover_.next_wake(), purger_.next_wake(), rounds_.next_wake()});
+  return std::min({watch_.next_wake(), calls_.next_wake(), rounds_.next_wake()});
 }
 
 void RepairService::on_tick(Instant now) {
+  calls_.set_now(now);
   watch_.on_tick(now);
   if (const Transfers* transfers = watch_.measure_nodes(now)) {
-    hints_.on_transfers(*transfers);
-    anti_entropy_.on_transfers(*transfers);
-    mover_.on_transfers(*transfers);
-    purger_.on_transfers(*transfers, now);
+    calls_.on_transfers(*transfers);
+    purger_.on_transfers(*transfers);
   }
-  RepairActions actions;
-  hints_.on_tick(now, &actions);
-  anti_entropy_.on_tick(now, &actions);
-  mover_.on_tick(now, &actions);
-  purger_.on_tick(now, &actions);
-  perform(std::move(actions));
+  calls_.run(now);
+  perform();
 }
 
 void RepairService::end_of_turn(Instant now) {
@@ -209,7 +157,8 @@ bool RepairService::is_beyond_host(MemberNumber member) const {
          !info->endpoint(DaemonKind::node).starts_with("ipc:");
 }
 
-void RepairService::perform(RepairActions actions) {
+void RepairService::perform() {
+  RepairActions actions = std::exchange(calls_.actions, {});
   if (!watch_.identity().may_serve()) return;
   for (const RepairActions::Send& send : actions.sends) {
     const Addressee to = watch_.node(send.to);

@@ -43,9 +43,9 @@ class RepairService final : public LoopHandler {
  private:
   struct Receiver;
 
-  void perform(RepairActions actions);
+  void perform();
   bool is_beyond_host(MemberNumber member) const;
-  void on_view(Instant now);
+  void on_view();
   Report status(Instant now) const;
   Report proofs(Instant now) const;
 
@@ -55,12 +55,13 @@ class RepairService final : public LoopHandler {
   const MemberInfo self_;
   Outbox outbox_;
   MapWatch watch_;
+  const uint64_t process_;  // A random number, by which an admin notices a restart.
+  Calls calls_;
   HintReplay hints_;
   AntiEntropy anti_entropy_;
   Mover mover_;
   Purger purger_;
   RoundQueue rounds_;
-  const uint64_t process_;  // A random number, by which an admin notices a restart.
   DispatchCounters counters_;
 };
 

@@ -101,14 +101,18 @@ class Comparer final : public Messenger {
     View view{map, {}};
     for (MemberNumber member = 1; member <= kMembers; ++member)
       view.liveness[member] = {Liveness::alive, 0x0f};
-    act([&](Instant now, RepairActions* actions) { machine_.on_view(view, now, actions); });
+    calls_.set_now(clock_.now());
+    machine_.on_view(view);
+    on_tick(clock_.now());
     outbox_.flush();
   }
   void compare() {
     began_ = clock_.now();
     for (MemberNumber peer = kOwn + 1; peer <= kMembers; ++peer)
       outbox_.add(nodes_[peer - 1u].process->id, msg::Hello{0, msg::kTakesPacked, ""});
-    act([&](Instant now, RepairActions* actions) { machine_.compare_now(now, actions); });
+    calls_.set_now(began_);
+    machine_.compare_now();
+    on_tick(began_);
     outbox_.flush();
   }
   /// All partitions were found equal by comparisons that began since.
@@ -119,33 +123,13 @@ class Comparer final : public Messenger {
                        [this](const auto& each) { return each.second >= began_; });
   }
 
-  void on(msg::TreeRootsTold&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_roots(told, now, actions); });
-  }
-  void on(msg::TreeLeavesTold&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
-  }
-  void on(msg::LeafKeysTold&& told) {
-    act([&](Instant now, RepairActions* actions) {
-      machine_.on_answer(std::move(told), now, actions);
-    });
-  }
-  void on(msg::CopyPage&& told) {
-    act([&](Instant now, RepairActions* actions) {
-      machine_.on_answer(std::move(told), now, actions);
-    });
-  }
-  void on(msg::CopyWritten&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
-  }
-  void on(msg::Fetched&& told) {
-    act([&](Instant now, RepairActions* actions) {
-      machine_.on_answer(std::move(told), now, actions);
-    });
-  }
-  void on(msg::Merged&& told) {
-    act([&](Instant now, RepairActions* actions) { machine_.on_answer(told, now, actions); });
-  }
+  void on(msg::TreeRootsTold&& told) { take(std::move(told)); }
+  void on(msg::TreeLeavesTold&& told) { take(std::move(told)); }
+  void on(msg::LeafKeysTold&& told) { take(std::move(told)); }
+  void on(msg::CopyPage&& told) { take(std::move(told)); }
+  void on(msg::CopyWritten&& told) { take(std::move(told)); }
+  void on(msg::Fetched&& told) { take(std::move(told)); }
+  void on(msg::Merged&& told) { take(std::move(told)); }
   void on(msg::HelloDone&& told) {
     outbox_.note_capabilities(PeerId(nodes_[told.member - 1u].process->id), told.capabilities);
   }
@@ -153,17 +137,20 @@ class Comparer final : public Messenger {
     Unpacking unpacking(*this);
     KV_ASSERT(FrameParser(frame).for_each(unpacking) && unpacking.status());
   }
-  Instant next_wake() const override { return machine_.next_wake(); }
+  Instant next_wake() const override { return calls_.next_wake(); }
   void on_tick(Instant) override {
-    act([&](Instant now, RepairActions* actions) { machine_.on_tick(now, actions); });
+    calls_.run(clock_.now());
+    send_requests();
   }
 
  private:
-  template <typename Act>
-  void act(Act&& hand_in) {
-    RepairActions actions;
-    hand_in(clock_.now(), &actions);
-    for (const RepairActions::Send& send : actions.sends)
+  template <typename Told>
+  void take(Told told) {
+    calls_.on_answer(std::move(told), clock_.now());
+    send_requests();
+  }
+  void send_requests() {
+    for (const RepairActions::Send& send : std::exchange(calls_.actions, {}).sends)
       std::visit(
           [&](const auto& message) { outbox_.add(nodes_[send.to - 1u].process->id, message); },
           send.message);
@@ -178,7 +165,8 @@ class Comparer final : public Messenger {
 
   Clock& clock_;
   const std::vector<Node>& nodes_;
-  AntiEntropy machine_{kOwn, RepairRequestIds(1), settings(), 1};
+  Calls calls_;
+  AntiEntropy machine_{kOwn, calls_, settings(), 1};
   Instant began_{};
 };
 

@@ -1,6 +1,7 @@
 #include "libkv/repair/machines/anti_entropy.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "libkv/base/planted.h"
@@ -14,6 +15,8 @@ namespace {
 /// On average, a member offers a full disk a megabyte a second.
 constexpr Duration kRestPerRefusedByte = 1us;
 constexpr Duration kFullRestMax = 5min;
+/// Exchanges that wait for a time to pass, or for a wider window, are reconsidered this often.
+constexpr Duration kQueuePoll = 100ms;
 
 /// Begins a wait for the member when its cause appears, and forgets it when the cause has gone.
 void set_wait(std::map<MemberNumber, Instant>* waits, MemberNumber member, bool has_cause,
@@ -30,10 +33,23 @@ bool is_awaited(const std::map<MemberNumber, Instant>& waits, MemberNumber membe
   return until != waits.end() && now < until->second;
 }
 
+std::map<PartitionKey, msg::TreeRoot> roots_of(const msg::TreeRootsTold& told) {
+  std::map<PartitionKey, msg::TreeRoot> roots;
+  for (const msg::TreeRoot& root : told.roots) roots[root.partition] = root;
+  return roots;
+}
+
 }  // namespace
 
-AntiEntropy::AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed)
-    : self_(self), ids_(ids), settings_(settings), random_(seed), damaged_(self, settings.damage) {}
+AntiEntropy::AntiEntropy(MemberNumber self, Calls& calls, Settings settings, uint64_t seed)
+    : self_(self),
+      calls_(calls),
+      settings_(settings),
+      random_(seed),
+      damaged_(self, settings.damage) {
+  tasks_.add(watch_own_node());
+  tasks_.add(run_exchanges());
+}
 
 // Proofs of equality by an earlier row may concern other members.
 void AntiEntropy::forget_changed_rows(const View& next) {
@@ -46,7 +62,7 @@ void AntiEntropy::forget_changed_rows(const View& next) {
   std::erase_if(doubts_, [&](const auto& entry) { return has_changed(entry.first.partition); });
 }
 
-void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions) {
+void AntiEntropy::on_view(const View& view) {
   const bool map_changed = view.epoch() != view_.epoch();
   if (map_changed) {
     forget_changed_rows(view);
@@ -54,192 +70,333 @@ void AntiEntropy::on_view(const View& view, Instant now, RepairActions* actions)
   }
   for (const auto& [member, state] : view.liveness) {
     const bool returned = state.is_up(DaemonKind::node) && !view_.is_up(member, DaemonKind::node);
-    if (returned || map_changed) compare_at_[member] = now;
+    if ((returned || map_changed) && compare_at_.contains(member))
+      compare_at_[member] = calls_.now();
     set_wait(&suspect_awaited_until_, member, state.liveness == Liveness::suspect,
-             now + settings_.refill_wait);
+             calls_.now() + settings_.refill_wait);
   }
   view_ = view;
+  shared_ = peers_.shared();
   if (map_changed && view_.map) fillers_ = copies_begun(*view_.map).size();
-  on_tick(now, actions);
+  schedule_changed_.notify();
+  may_begin_.notify();
+  for (const MemberNumber peer : shared_ | std::views::keys)
+    if (compare_at_.emplace(peer, calls_.now()).second) tasks_.add(watch_peer(peer));
 }
 
-void AntiEntropy::on_tick(Instant now, RepairActions* actions) {
-  wake_ = now + settings_.interval;
-  calls_.on_tick(now, actions);
-  if (!view_.map || !view_.is_up(self_, DaemonKind::node)) {
-    wake_ = now + 500ms;
-    return;
+// What the own kv-node lacks and owes.
+
+/// Asks the own kv-node for its debts, refills and damage, after each `owed_interval`.
+Task<> AntiEntropy::watch_own_node() {
+  while (true) {
+    while (!is_active()) co_await calls_.wait(schedule_changed_);
+    const Instant next = calls_.now() + settings_.owed_interval;
+    const msg::OwedTold owed = co_await calls_.ask(self_, msg::OwedList());
+    if (owed.answer == Answer::ok) take_owed(owed);
+    co_await calls_.sleep(next - calls_.now());
   }
-  ask_owed(now, actions);
-  std::erase_if(comparing_, [&](const auto& each) {
-    const Instant since = std::max(each.second.asked, transfers_.busy_until(each.first));
-    return now - since > settings_.answer_timeout;
-  });
-  for (const auto& [peer, partitions] : peers_.shared()) {
-    if (!view_.is_up(peer, DaemonKind::node) || comparing_.count(peer) != 0) continue;
-    Instant& at = compare_at_[peer];
-    if (now < at) {
-      wake_ = std::min(wake_, at);
+}
+
+void AntiEntropy::take_owed(const msg::OwedTold& owed) {
+  // The node may have another directory now, of which earlier comparisons say nothing.
+  if (refills_.life() != owed.life) {
+    debts_.clear();
+    damaged_.set({}, calls_.now());
+  }
+  outdated_ = {owed.outdated.begin(), owed.outdated.end()};
+  if (!outdated_.empty()) compare_all_now();
+  for (const RepairTask& task : debts_.on_listed(owed.owed, calls_.now()))
+    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue(task, true);
+  for (const RepairTask& task : refills_.on_listed(owed)) enqueue(task, true);
+  std::erase_if(refills_begun_, [this](const auto& each) { return !refills_.contains(each); });
+  // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
+  for (const msg::OwedRepair& debt : owed.owed) pay_debts(debt.partition);
+  for (const PartitionKey& partition : owed.refilling) refills_.tell_if_level(partition);
+  refills_.record_losses();
+  for (auto& [peer, partitions] : refills_.wanted_consents())
+    if (!asked_for_consents_.contains(peer))
+      tasks_.add(ask_for_consents(peer, std::move(partitions)));
+  damaged_.set(owed.damaged, calls_.now());
+  look_after_damage();
+}
+
+Task<> AntiEntropy::ask_for_consents(MemberNumber peer, std::vector<PartitionKey> partitions) {
+  asked_for_consents_.insert(peer);
+  const std::vector<RepairTask> needed =
+      co_await refills_.ask_for_consents(peer, std::move(partitions));
+  for (const RepairTask& task : needed) enqueue(task, true);
+  asked_for_consents_.erase(peer);
+}
+
+void AntiEntropy::look_after_damage() {
+  for (const PartitionKey& partition : damaged_.list()) {
+    const std::set<MemberNumber> others = peers_.sources(partition);
+    if (damaged_.may_mend(partition, others, calls_.now())) {
+      tasks_.add(mend(partition));
+      continue;
+    }
+    for (const MemberNumber member : others)
+      if (damaged_.needs_salvage(partition, member, calls_.now()))
+        enqueue({partition, self_, member}, true);
+  }
+}
+
+/// Has the kv-node drop the damaged blocks. It is busy if it does so in another partition.
+Task<> AntiEntropy::mend(PartitionKey partition) {
+  damaged_.note_asked(partition, calls_.now());
+  const msg::Done done = co_await calls_.ask(self_, msg::Mend{0, view_.epoch(), partition});
+  if (done.answer == Answer::busy) damaged_.note_busy(partition, calls_.now());
+}
+
+void AntiEntropy::pay_debts(const PartitionKey& partition) {
+  std::vector<msg::OwedRepair> paid = debts_.take_paid(partition);
+  if (paid.empty()) return;
+  counters_.debts_paid += paid.size();
+  calls_.send(self_, msg::OwedPaid{0, view_.epoch(), std::move(paid), {}, refills_.life(), {}});
+}
+
+// Comparing roots.
+
+/// Compares the roots with the peer whenever that is due, and both kv-nodes are up.
+Task<> AntiEntropy::watch_peer(MemberNumber peer) {
+  Instant& due = compare_at_.at(peer);
+  while (true) {
+    const bool is_up = is_active() && view_.is_up(peer, DaemonKind::node) && shared_.contains(peer);
+    if (!is_up || calls_.now() < due) {
+      co_await calls_.wait(schedule_changed_, is_up ? due : Instant::max());
       continue;
     }
     // A quarter of chance keeps members from comparing in step.
     const auto spread = static_cast<uint64_t>(settings_.interval.count() / 4) + 1;
-    at = now + settings_.interval + Duration(static_cast<int64_t>(random_.below(spread)));
-    if (KV_PLANTED(compare_without_schedule)) at = Instant::max();
-    compare_with(peer, partitions, now, actions);
+    due = calls_.now() + settings_.interval + Duration(static_cast<int64_t>(random_.below(spread)));
+    if (KV_PLANTED(compare_without_schedule)) due = Instant::max();
+    co_await compare_roots(peer);
   }
-  look_again_if_due(now);
-  reap(now, actions);
-  pump(now, actions);
-  const Instant owed_due = owed_id_ != 0 ? owed_at_ + settings_.answer_timeout : ask_owed_at_;
-  wake_ = std::min({wake_, owed_due, now + settings_.answer_timeout / 4});
 }
 
-void AntiEntropy::on_transfers(const Transfers& transfers) {
-  transfers_ = transfers;
-  calls_.on_transfers(transfers);
-}
-
-void AntiEntropy::compare_now(Instant now, RepairActions* actions) {
-  for (auto& [peer, at] : compare_at_) at = now;
-  full_rests_until_.clear();
-  on_tick(now, actions);
-}
-
-void AntiEntropy::ask_owed(Instant now, RepairActions* actions) {
-  if (owed_id_ != 0 && now - owed_at_ >= settings_.answer_timeout) owed_id_ = 0;
-  if (owed_id_ != 0 || now < ask_owed_at_) return;
-  ask_owed_at_ = now + settings_.owed_interval;
-  owed_at_ = now;
-  owed_id_ = ids_.next();
-  actions->sends.push_back({self_, msg::OwedList{owed_id_}});
-}
-
-void AntiEntropy::on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions) {
-  if (answer.id != owed_id_) {
-    for (const RepairTask& task : refills_.on_consents(answer, actions)) enqueue(task, true);
-    return pump(now, actions);
-  }
-  owed_id_ = 0;
-  if (answer.answer != Answer::ok) return;
-  note_losses(answer, now);
-  for (const RepairTask& task : debts_.on_listed(answer.owed, now))
-    if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue(task, true);
-  for (const RepairTask& task : refills_.on_listed(answer, now)) enqueue(task, true);
-  std::erase_if(refills_begun_, [this](const auto& each) { return !refills_.contains(each); });
-  // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
-  for (const msg::OwedRepair& owed : answer.owed) pay_debts(owed.partition, actions);
-  for (const PartitionKey& partition : answer.refilling) refills_.tell_if_level(partition, actions);
-  refills_.record_losses(now, settings_.answer_timeout, actions);
-  refills_.ask_for_consents(now, transfers_, settings_.answer_timeout, actions);
-  damaged_.set(answer.damaged, now);
-  look_after_damage(now, actions);
-  pump(now, actions);
-}
-
-void AntiEntropy::note_losses(const msg::OwedTold& answer, Instant now) {
-  // The node may have another directory now, of which earlier comparisons say nothing.
-  if (refills_.life() != answer.life) {
-    debts_.clear();
-    damaged_.set({}, now);
-  }
-  outdated_ = {answer.outdated.begin(), answer.outdated.end()};
-  if (outdated_.empty()) return;
-  for (auto& [peer, at] : compare_at_) at = now;
-  wake_ = now;
-}
-
-void AntiEntropy::compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions,
-                               Instant now, RepairActions* actions) {
+/// Asks both kv-nodes for the roots of all partitions that they share. It notes those that are
+/// equal, and queues an exchange for each other one.
+Task<> AntiEntropy::compare_roots(MemberNumber peer) {
   ++counters_.comparisons;
-  Comparison& comparison = comparing_[peer];
-  comparison = Comparison{};
-  comparison.asked = now;
-  comparison.own_id = ids_.next();
-  comparison.peer_id = ids_.next();
-  actions->sends.push_back({self_, msg::TreeRoots{comparison.own_id, view_.epoch(), partitions}});
-  actions->sends.push_back({peer, msg::TreeRoots{comparison.peer_id, view_.epoch(), partitions}});
-}
+  const Instant asked = calls_.now();
+  const msg::TreeRoots request{0, view_.epoch(), shared_.at(peer)};
+  Task<msg::TreeRootsTold> own_call = calls_.ask(self_, request);
+  const msg::TreeRootsTold peers = co_await calls_.ask(peer, request);
+  const msg::TreeRootsTold own = co_await own_call;
+  if (own.answer == Calls::kNoAnswer || peers.answer == Calls::kNoAnswer) co_return;
 
-void AntiEntropy::on_roots(const msg::TreeRootsTold& answer, Instant now, RepairActions* actions) {
-  for (auto& [peer, comparison] : comparing_) {
-    const bool own = answer.id == comparison.own_id;
-    if (!own && answer.id != comparison.peer_id) continue;
-    (own ? comparison.own_told : comparison.peer_told) = true;
-    comparison.in_doubt = comparison.in_doubt || answer.in_doubt;
-    auto& roots = own ? comparison.own : comparison.theirs;
-    for (const msg::TreeRoot& root : answer.roots) {
-      roots[root.partition] = root.root;
-      if (root.refilling)
-        (own ? comparison.own_refilling : comparison.refilling).insert(root.partition);
-    }
-    if (comparison.own_told && comparison.peer_told) finish_comparison(peer, now, actions);
-    break;
-  }
-  pump(now, actions);
-}
-
-void AntiEntropy::drop_outdated(const Comparison& comparison, RepairActions* actions) {
-  msg::DropCopy drop;
-  for (const PartitionKey& partition : outdated_)
-    if (comparison.theirs.contains(partition) && !comparison.refilling.contains(partition))
-      drop.partitions.push_back(partition);
-  if (drop.partitions.empty()) return;
-  drop.id = ids_.next();
-  drop.epoch = view_.epoch();
-  actions->sends.push_back({self_, std::move(drop)});
-}
-
-void AntiEntropy::finish_comparison(MemberNumber peer, Instant now, RepairActions* actions) {
-  const Comparison comparison = std::move(comparing_[peer]);
-  comparing_.erase(peer);
-  drop_outdated(comparison, actions);
+  const std::map<PartitionKey, msg::TreeRoot> peers_roots = roots_of(peers);
+  drop_outdated(peers_roots);
   // There is one wait for each refill, or a kv-repair that keeps crashing would renew it for ever.
-  set_wait(&repair_awaited_until_, peer, !comparison.refilling.empty(),
-           now + settings_.refill_wait);
-  if (comparison.in_doubt) {
-    compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
-    wake_ = std::min(wake_, compare_at_[peer]);
-  }
-  for (const auto& [partition, root] : comparison.own) {
-    const auto theirs = comparison.theirs.find(partition);
-    if (theirs == comparison.theirs.end()) continue;
-    if (comparison.refilling.count(partition) != 0) {
-      refill_themselves_.insert({partition, peer});
-      // A node that has just started takes a moment to know that it has lost nothing.
-      compare_at_[peer] = std::min(compare_at_[peer], comparison.asked + settings_.owed_interval);
-      wake_ = std::min(wake_, compare_at_[peer]);
-    } else {
-      refill_themselves_.erase({partition, peer});
-    }
-    if (theirs->second == root) {
-      if (comparison.in_doubt) continue;
-      proofs_.equal_at[{partition, self_, peer}] = comparison.asked;
-      if (!comparison.refilling.contains(partition))
-        proofs_.whole_at[{partition, peer}] = comparison.asked;
-      doubts_.erase({partition, self_, peer});
-      continue;
-    }
-    // The node lists a refill a moment after its roots show it. Only a listed refill waits for
-    // nearer sources and for voters.
+  const bool peer_refills = std::ranges::any_of(peers.roots, &msg::TreeRoot::refilling);
+  set_wait(&repair_awaited_until_, peer, peer_refills, calls_.now() + settings_.refill_wait);
+  // A node that has just started takes a moment to know that it has lost nothing.
+  const bool in_doubt = own.in_doubt || peers.in_doubt;
+  if (in_doubt || peer_refills)
+    compare_at_[peer] = std::min(compare_at_[peer], asked + settings_.owed_interval);
+  for (const auto& [partition, mine] : roots_of(own)) {
+    if (!peers_roots.contains(partition)) continue;
+    const msg::TreeRoot& theirs = peers_roots.at(partition);
     const RepairTask task{partition, self_, peer};
-    const bool is_unlisted =
-        comparison.own_refilling.contains(partition) && !refills_.contains(partition);
-    if (is_unlisted && (peers_.has_nearer_source(task) || waits_for_voters(partition, now)))
-      continue;
-    enqueue(task, false);
+    refill_themselves_.erase({partition, peer});
+    if (theirs.refilling) refill_themselves_.insert({partition, peer});
+    if (theirs.root != mine.root) {
+      // The node lists a refill a moment after its roots show it. Only a listed refill waits for
+      // nearer sources and for voters.
+      const bool is_unlisted = mine.refilling && !refills_.contains(partition);
+      if (!is_unlisted || !(peers_.has_nearer_source(task) || waits_for_voters(partition)))
+        enqueue(task, false);
+    } else if (!in_doubt) {
+      proofs_.equal_at[task] = asked;
+      if (!theirs.refilling) proofs_.whole_at[{partition, peer}] = asked;
+      doubts_.erase(task);
+    }
   }
 }
+
+void AntiEntropy::drop_outdated(const std::map<PartitionKey, msg::TreeRoot>& peers_roots) {
+  msg::DropCopy drop;
+  drop.epoch = view_.epoch();
+  for (const PartitionKey& partition : outdated_)
+    if (peers_roots.contains(partition) && !peers_roots.at(partition).refilling)
+      drop.partitions.push_back(partition);
+  if (!drop.partitions.empty()) calls_.send(self_, std::move(drop));
+}
+
+void AntiEntropy::compare_all_now() {
+  for (auto& [peer, at] : compare_at_) at = calls_.now();
+  schedule_changed_.notify();
+}
+
+void AntiEntropy::compare_now() {
+  compare_all_now();
+  full_rests_until_.clear();
+  may_begin_.notify();
+}
+
+// The queue of exchanges.
 
 void AntiEntropy::enqueue(const RepairTask& task, bool urgent) {
-  for (const Running& running : running_)
-    if (running.task == task) return;
-  if (!queued_.insert(task).second) return;
-  if (urgent) {
-    queue_.push_front(task);
-  } else {
-    queue_.push_back(task);
+  const auto running = running_.find(task.partition);
+  if (running != running_.end() && running->second == task) return;
+  if (queued_.insert(task).second) urgent ? queue_.push_front(task) : queue_.push_back(task);
+  may_begin_.notify();
+}
+
+/// Queues the second looks that are due, begins the exchanges that may run, and waits for a change.
+Task<> AntiEntropy::run_exchanges() {
+  while (true) {
+    Instant next = Instant::max();
+    for (const auto& [task, doubt] : doubts_) {
+      if (doubt.look_at <= calls_.now()) enqueue(task, false);
+      if (doubt.look_at > calls_.now()) next = std::min(next, doubt.look_at);
+    }
+    if (is_active()) begin_exchanges();
+    if (!queue_.empty()) next = std::min(next, calls_.now() + kQueuePoll);
+    co_await calls_.wait(may_begin_, next);
   }
+}
+
+void AntiEntropy::begin_exchanges() {
+  // The queue may be long, so it is not searched once no window can have room.
+  for (size_t left = queue_.size(); left > 0 && running_.size() < pace_.widest_window(); --left) {
+    const RepairTask task = queue_.front();
+    queue_.pop_front();
+    if (must_wait(task)) {
+      queue_.push_back(task);
+      continue;
+    }
+    queued_.erase(task);
+    if (!is_needless(task)) tasks_.add(exchange(task));
+  }
+}
+
+bool AntiEntropy::must_wait(const RepairTask& task) {
+  // A second source has little to add once the first is through.
+  return running_.contains(task.partition) ||
+         running_.size() >= std::min(pace_.of(task.one).window(), pace_.of(task.other).window()) ||
+         waits_for_nearer(task) || rests_for_full_disk(task) ||
+         (refills_.contains(task.partition) && waits_for_voters(task.partition));
+}
+
+bool AntiEntropy::is_needless(const RepairTask& task) const {
+  // A peer that is away is compared again when it returns; a debt is listed again.
+  if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node) ||
+      !peers_.other_slots(task.partition).contains(task.other) || is_left_to_peer(task))
+    return true;
+  // Another first look would postpone the second, and frequent ones would prevent it.
+  const auto doubt = doubts_.find(task);
+  return doubt != doubts_.end() && calls_.now() < doubt->second.look_at && !lacks_something(task);
+}
+
+/// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
+bool AntiEntropy::is_left_to_peer(const RepairTask& task) const {
+  const bool is_own_whole =
+      !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
+  if (task.one != self_ || !is_own_whole || damaged_.contains(task.partition) ||
+      !refill_themselves_.contains({task.partition, task.other}))
+    return false;
+  // A member's daemons start one after another, and only its own kv-repair can copy tables.
+  if (is_awaited(repair_awaited_until_, task.other, calls_.now())) return true;
+  return std::ranges::any_of(peers_.other_slots(task.partition), [&](MemberNumber member) {
+    const bool is_nearer = member == task.other ||
+                           peers_.distance(member, task.other) < peers_.distance(self_, task.other);
+    return is_nearer && view_.is_up(member, DaemonKind::node) &&
+           view_.is_up(member, DaemonKind::repair);
+  });
+}
+
+/// True if the copy has not begun to refill, and a source in the own rack or data centre is to
+/// come.
+bool AntiEntropy::waits_for_nearer(const RepairTask& task) const {
+  if (!refills_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
+  if (refills_.began_after(task.partition, calls_.now() - settings_.refill_wait))
+    return peers_.has_nearer_source(task);
+  return std::ranges::any_of(peers_.sources(task.partition), [&](MemberNumber source) {
+    return peers_.distance(self_, source) < peers_.distance(self_, task.other) &&
+           view_.is_up(source, DaemonKind::node) &&
+           queued_.contains({task.partition, self_, source});
+  });
+}
+
+/// Returns true if the partition may have cp keys, and the other slots have a majority only with
+/// members that came under suspicion a moment ago. A kv-gossip that has just started suspects all.
+/// An exchange counts on the members that are up when it begins, and without a majority it would
+/// run a round for each cp key instead of copying it.
+bool AntiEntropy::waits_for_voters(const PartitionKey& partition) const {
+  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
+  if (row == nullptr) return false;
+  size_t up = 0, suspected = 0;
+  for (const Slot& slot : row->slots) {
+    if (slot.owner == self_ || view_.map->is_dead(slot.owner)) continue;
+    if (is_awaited(suspect_awaited_until_, slot.owner, calls_.now())) ++suspected;
+    if (view_.is_up(slot.owner, DaemonKind::node)) ++up;
+  }
+  const size_t majority = majority_of(row->slots);
+  return up < majority && up + suspected >= majority &&
+         std::ranges::any_of(view_.map->keyspaces, [&partition](const Keyspace& keyspace) {
+           return keyspace.placement == partition.placement && keyspace.kind == KeyspaceKind::cp;
+         });
+}
+
+/// Returns true if the local replica is being filled, refilled or repaired from the peer.
+bool AntiEntropy::restores_own_replica(const RepairTask& task) const {
+  return task.one == self_ &&
+         (refills_.contains(task.partition) || damaged_.contains(task.partition) ||
+          peers_.filled_slot(task.partition) != nullptr);
+}
+
+/// A replica that needs only what a full peer has does not wait for that peer's rest.
+bool AntiEntropy::rests_for_full_disk(const RepairTask& task) const {
+  const auto rests = [&](MemberNumber member) {
+    const auto until = full_rests_until_.find(member);
+    return until != full_rests_until_.end() && calls_.now() < until->second &&
+           view_.has_full_disk(member);
+  };
+  return rests(task.one) || (rests(task.other) && !restores_own_replica(task));
+}
+
+/// Returns true if more than the trees tells that one of the copies lacks something.
+bool AntiEntropy::lacks_something(const RepairTask& task) const {
+  const auto& [partition, one, other] = task;
+  return one != self_ || refills_.contains(partition) || peers_.filled_slot(partition) != nullptr ||
+         debts_.contains({partition, other}) || refill_themselves_.count({partition, other}) != 0;
+}
+
+/// Returns true if the own replica is to be filled or brought in sync, and has space, while another
+/// one has none. Rounds may then be unable to succeed.
+bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const {
+  const auto is_full = [this](MemberNumber member) { return view_.has_full_disk(member); };
+  return refills_.contains(partition) && !is_full(self_) &&
+         std::ranges::any_of(peers_.other_slots(partition), is_full);
+}
+
+// One exchange.
+
+/// Plans the exchange, runs it, and notes what it has shown.
+Task<> AntiEntropy::exchange(RepairTask task) {
+  ++counters_.exchanges;
+  if (refills_.contains(task.partition)) refills_begun_.insert(task.partition);
+  ExchangePlan plan{task.partition,           task.one,          task.other, view_.epoch(),
+                    slots_of(task.partition), settings_.exchange};
+  Instant began = calls_.now();
+  auto doubt = doubts_.extract(task);
+  plan.shortens_hashes = !lacks_something(task);
+  plan.doubts_a_few = plan.shortens_hashes && !doubt;
+  if (plan.shortens_hashes && doubt) {
+    plan.suspected = std::move(doubt.mapped().leaves);
+    began = doubt.mapped().began;
+  }
+  // The peer compares only with copies that count, and a refill must end with both being equal.
+  plan.peer_compares = task.one == self_ && !refills_.contains(task.partition) &&
+                       peers_.filled_slot(task.partition) == nullptr &&
+                       view_.is_up(task.other, DaemonKind::repair);
+  plan.refills_without_rounds = task.one == self_ && refills_beside_full_disk(task.partition);
+  running_[task.partition] = task;
+  ExchangeResult result = co_await exchange_partition(calls_, pace_, std::move(plan));
+  running_.erase(task.partition);
+  conclude(task, began, std::move(result));
+  may_begin_.notify();
 }
 
 PartitionSlots AntiEntropy::slots_of(const PartitionKey& partition) const {
@@ -254,259 +411,75 @@ PartitionSlots AntiEntropy::slots_of(const PartitionKey& partition) const {
   return slots;
 }
 
-/// The peer's copy refills, and its own kv-repair or that of a nearer source sees to it.
-bool AntiEntropy::is_left_to_peer(const RepairTask& task, Instant now) const {
-  const bool is_own_whole =
-      !refills_.contains(task.partition) && peers_.filled_slot(task.partition) == nullptr;
-  if (task.one != self_ || !is_own_whole || damaged_.contains(task.partition) ||
-      !refill_themselves_.contains({task.partition, task.other}))
-    return false;
-  // A member's daemons start one after another, and only its own kv-repair can copy tables.
-  if (is_awaited(repair_awaited_until_, task.other, now)) return true;
-  return std::ranges::any_of(peers_.other_slots(task.partition), [&](MemberNumber member) {
-    const bool is_nearer = member == task.other ||
-                           peers_.distance(member, task.other) < peers_.distance(self_, task.other);
-    return is_nearer && view_.is_up(member, DaemonKind::node) &&
-           view_.is_up(member, DaemonKind::repair);
-  });
-}
-
-/// True if the copy has not begun to refill, and a source in the own rack or data centre is to
-/// come.
-bool AntiEntropy::waits_for_nearer(const RepairTask& task, Instant now) const {
-  if (!refills_.contains(task.partition) || refills_begun_.contains(task.partition)) return false;
-  if (refills_.began_after(task.partition, now - settings_.refill_wait))
-    return peers_.has_nearer_source(task);
-  return std::ranges::any_of(peers_.sources(task.partition), [&](MemberNumber source) {
-    return peers_.distance(self_, source) < peers_.distance(self_, task.other) &&
-           view_.is_up(source, DaemonKind::node) &&
-           queued_.contains({task.partition, self_, source});
-  });
-}
-
-/// Returns true if the partition may have cp keys, and the other slots have a majority only with
-/// members that came under suspicion a moment ago. A kv-gossip that has just started suspects all.
-/// An exchange counts on the members that are up when it begins, and without a majority it would
-/// run a round for each cp key instead of copying it.
-bool AntiEntropy::waits_for_voters(const PartitionKey& partition, Instant now) const {
-  const PartitionRow* row = view_.map ? view_.map->row(partition) : nullptr;
-  if (row == nullptr) return false;
-  size_t up = 0, suspected = 0;
-  for (const Slot& slot : row->slots) {
-    if (slot.owner == self_ || view_.map->is_dead(slot.owner)) continue;
-    if (is_awaited(suspect_awaited_until_, slot.owner, now)) ++suspected;
-    if (view_.is_up(slot.owner, DaemonKind::node)) ++up;
-  }
-  const size_t majority = majority_of(row->slots);
-  return up < majority && up + suspected >= majority &&
-         std::ranges::any_of(view_.map->keyspaces, [&partition](const Keyspace& keyspace) {
-           return keyspace.placement == partition.placement && keyspace.kind == KeyspaceKind::cp;
-         });
-}
-
-Pace& AntiEntropy::pace_of(MemberNumber member) {
-  return paces_.try_emplace(member, settings_.exchanges).first->second;
-}
-
-void AntiEntropy::pace_copies(MemberNumber source) {
-  if (transfers_.of(source).bytes_per_second != 0) return;
-  for (const MemberNumber member : {self_, source})
-    copy_pace_.rests() ? pace_of(member).on_answer_beside_clients()
-                       : pace_of(member).on_copy_at_full_speed();
-}
-
-void AntiEntropy::pump(Instant now, RepairActions* actions) {
-  // This is asked after each answer, and the queue may be long.
-  size_t most = settings_.exchanges.first;
-  for (const auto& [member, pace] : paces_) most = std::max(most, pace.window());
-  if (running_.size() >= most) return;
-  for (size_t tries = queue_.size(); tries > 0 && running_.size() < settings_.exchanges.max;
-       --tries) {
-    const RepairTask task = queue_.front();
-    queue_.pop_front();
-    const size_t at_once = std::min(pace_of(task.one).window(), pace_of(task.other).window());
-    // A second source has little to add once the first is through.
-    const bool is_compared = std::any_of(
-        running_.begin(), running_.end(),
-        [&task](const Running& running) { return running.task.partition == task.partition; });
-    if (is_compared || running_.size() >= at_once || waits_for_nearer(task, now) ||
-        rests_for_full_disk(task, now) ||
-        (refills_.contains(task.partition) && waits_for_voters(task.partition, now))) {
-      queue_.push_back(task);
-      continue;
-    }
-    queued_.erase(task);
-    // A peer that is away is compared again when it returns; a debt is listed again.
-    if (!view_.is_up(task.one, DaemonKind::node) || !view_.is_up(task.other, DaemonKind::node))
-      continue;
-    if (peers_.other_slots(task.partition).count(task.other) == 0 || is_left_to_peer(task, now))
-      continue;
-    // Another first look would postpone the second, and frequent ones would prevent it.
-    const auto doubt = doubts_.find(task);
-    if (doubt != doubts_.end() && now < doubt->second.look_at && !lacks_something(task)) continue;
-    begin(task, now, actions);
-  }
-}
-
-/// A full disk refuses the same records in each exchange, so the next one waits until they amount
-/// to a low rate.
-void AntiEntropy::note_refused_bytes(const RepairTask& task, const ExchangeResult& result,
-                                     Instant now) {
-  if (result.outcome == ExchangeResult::Outcome::equal && !result.leaves_peer_behind) return;
-  const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(result.moved.bytes);
-  for (const MemberNumber member : {task.one, task.other}) {
-    const bool was_source = member == task.other && restores_own_replica(task);
-    if (!view_.has_full_disk(member) || was_source) continue;
-    Instant& until = full_rests_until_[member];
-    until = std::min(std::max(until, now) + rest, now + kFullRestMax);
-  }
-}
-
-/// Returns true if the local replica is being filled, refilled or repaired from the peer.
-bool AntiEntropy::restores_own_replica(const RepairTask& task) const {
-  return task.one == self_ &&
-         (refills_.contains(task.partition) || damaged_.contains(task.partition) ||
-          peers_.filled_slot(task.partition) != nullptr);
-}
-
-/// A replica that needs only what a full peer has does not wait for that peer's rest.
-bool AntiEntropy::rests_for_full_disk(const RepairTask& task, Instant now) const {
-  const auto rests = [&](MemberNumber member) {
-    const auto until = full_rests_until_.find(member);
-    return until != full_rests_until_.end() && now < until->second && view_.has_full_disk(member);
-  };
-  return rests(task.one) || (rests(task.other) && !restores_own_replica(task));
-}
-
-/// Returns true if more than the trees tells that one of the copies lacks something.
-bool AntiEntropy::lacks_something(const RepairTask& task) const {
-  const auto& [partition, one, other] = task;
-  return one != self_ || refills_.contains(partition) || peers_.filled_slot(partition) != nullptr ||
-         debts_.contains({partition, other}) || refill_themselves_.count({partition, other}) != 0;
-}
-
-void AntiEntropy::look_again_if_due(Instant now) {
-  for (const auto& [task, doubt] : doubts_) {
-    if (now < doubt.look_at) {
-      wake_ = std::min(wake_, doubt.look_at);
-    } else {
-      enqueue(task, false);
-    }
-  }
-}
-
-/// Returns true if the own replica is to be filled or brought in sync, and has space, while another
-/// one has none. Rounds may then be unable to succeed.
-bool AntiEntropy::refills_beside_full_disk(const PartitionKey& partition) const {
-  const auto is_full = [this](MemberNumber member) { return view_.has_full_disk(member); };
-  return refills_.contains(partition) && !is_full(self_) &&
-         std::ranges::any_of(peers_.other_slots(partition), is_full);
-}
-
-void AntiEntropy::begin(const RepairTask& task, Instant now, RepairActions* actions) {
-  ++counters_.exchanges;
-  if (refills_.contains(task.partition)) refills_begun_.insert(task.partition);
-  ExchangePlan plan{task.partition,           task.one,          task.other, view_.epoch(),
-                    slots_of(task.partition), settings_.exchange};
-  Instant began = now;
-  auto doubt = doubts_.extract(task);
-  plan.shortens_hashes = !lacks_something(task);
-  plan.doubts_a_few = plan.shortens_hashes && !doubt;
-  if (plan.shortens_hashes && doubt) {
-    plan.suspected = std::move(doubt.mapped().leaves);
-    began = doubt.mapped().began;
-  }
-  // The peer compares only with copies that count, and a refill must end with both being equal.
-  plan.peer_compares = task.one == self_ && !refills_.contains(task.partition) &&
-                       peers_.filled_slot(task.partition) == nullptr &&
-                       view_.is_up(task.other, DaemonKind::repair);
-  plan.refills_without_rounds = task.one == self_ && refills_beside_full_disk(task.partition);
-  calls_.enter(now, actions);
-  running_.push_back({exchange_partition(calls_, copy_pace_, std::move(plan)), task, began});
-}
-
-void AntiEntropy::reap(Instant now, RepairActions* actions) {
-  for (auto next = running_.begin(); next != running_.end();) {
-    if (!next->exchange.is_done()) {
-      ++next;
-      continue;
-    }
-    Running ended = std::move(*next);
-    next = running_.erase(next);
-    conclude(ended, ended.exchange.take(), now, actions);
-  }
-  pump(now, actions);
-}
-
-void AntiEntropy::conclude(const Running& ended, ExchangeResult result, Instant now,
-                           RepairActions* actions) {
+void AntiEntropy::conclude(const RepairTask& task, Instant began, ExchangeResult result) {
   using enum ExchangeResult::Outcome;
-  const RepairTask& task = ended.task;
   counters_.records_moved += result.moved.records;
   counters_.records_streamed += result.records_copied;
   if (peers_.is_between_dcs(task)) counters_.records_moved_between_dcs += result.moved.records;
   counters_.bytes_moved += result.moved.bytes;
-  note_refused_bytes(task, result, now);
-  if (result.outcome == failed) return note_failure(ended, result, now);
-  if (result.outcome == salvaged) return note_salvage(ended, result, now, actions);
+  note_refused_bytes(task, result);
+  if (result.outcome == failed) return note_failure(task, began, result);
+  if (result.outcome == salvaged) return note_salvage(task, began, result);
   if (result.outcome == in_doubt) {
-    const Instant look_at = now + settings_.second_look_after;
-    doubts_[task] = {std::move(result.differing_leaves), ended.began, look_at};
-    wake_ = std::min(wake_, look_at);
+    const Instant look_at = calls_.now() + settings_.second_look_after;
+    doubts_[task] = {std::move(result.differing_leaves), began, look_at};
     return;
   }
   if (result.met_doubt || result.is_partial) return;
-  (result.leaves_peer_behind ? proofs_.taken_at : proofs_.equal_at)[task] = ended.began;
+  (result.leaves_peer_behind ? proofs_.taken_at : proofs_.equal_at)[task] = began;
   if (task.one == self_ && !result.peer.refills)
-    proofs_.whole_at[{task.partition, task.other}] = ended.began;
-  pay_debts(task.partition, actions);
-  refills_.tell_if_level(task.partition, actions);
+    proofs_.whole_at[{task.partition, task.other}] = began;
+  pay_debts(task.partition);
+  refills_.tell_if_level(task.partition);
 }
 
-void AntiEntropy::note_failure(const Running& ended, const ExchangeResult& result, Instant now) {
-  const auto& [partition, one, other] = ended.task;
+void AntiEntropy::note_failure(const RepairTask& task, Instant began,
+                               const ExchangeResult& result) {
+  const auto& [partition, one, other] = task;
   ++counters_.failed;
-  if (refills_.began_after(partition, now - settings_.refill_wait)) refills_begun_.erase(partition);
-  pace_of(other).on_failure();
+  if (refills_.began_after(partition, calls_.now() - settings_.refill_wait))
+    refills_begun_.erase(partition);
+  pace_.of(other).on_failure();
   if (result.only_lacks_agreement && !result.met_doubt && !result.is_partial)
-    proofs_.caught_up[ended.task] = {ended.began, !result.peer.refills};
+    proofs_.caught_up[task] = {began, !result.peer.refills};
   // The kv-node then tries to mend it, and reports that it cannot.
   if (one == self_ && result.cannot_skip_own_damage)
-    damaged_.note_salvage(partition, other, {.refills = result.peer.refills}, now);
+    damaged_.note_salvage(partition, other, {.refills = result.peer.refills}, calls_.now());
 }
 
-/// A salvage pays no debt and proves nothing equal. A successor waits until its source is mended.
-void AntiEntropy::note_salvage(const Running& ended, const ExchangeResult& result, Instant now,
-                               RepairActions* actions) {
-  const auto& [partition, one, other] = ended.task;
+/// A salvage pays no debt and proves nothing equal. A successor waits until its source is m
+void AntiEntropy::note_salvage(const RepairTask& task, Instant began,
+                               const ExchangeResult& result) {
+  const auto& [partition, one, other] = task;
   if (one != self_ || result.met_doubt) return;
   damaged_.note_salvage(partition, other,
                         {.refills = result.peer.refills || result.peer.is_silent,
                          .is_damaged = result.peer.is_damaged,
                          .overlaps = result.peer_lacks_own_damaged_range(),
                          .is_behind = result.leaves_peer_behind},
-                        now);
+                        calls_.now());
   if (peers_.filled_slot(partition) != nullptr || damaged_.contains(partition)) return;
-  proofs_.taken_at[ended.task] = ended.began;
+  proofs_.taken_at[task] = began;
   if (!result.peer.refills &&
       (!result.peer_is_damaged_in_own_gap() || KV_PLANTED(trust_damaged_copies)))
-    proofs_.whole_at[{partition, other}] = ended.began;
-  refills_.tell_if_level(partition, actions);
+    proofs_.whole_at[{partition, other}] = began;
+  refills_.tell_if_level(partition);
 }
 
-void AntiEntropy::look_after_damage(Instant now, RepairActions* actions) {
-  for (const PartitionKey& partition : damaged_.list()) {
-    const std::set<MemberNumber> others = peers_.sources(partition);
-    if (damaged_.may_mend(partition, others, now)) {
-      const msg::RequestId id = ids_.next();
-      damaged_.note_asked(partition, id, now);
-      actions->sends.push_back({self_, msg::Mend{id, view_.epoch(), partition}});
-      continue;
-    }
-    for (const MemberNumber member : others)
-      if (damaged_.needs_salvage(partition, member, now)) enqueue({partition, self_, member}, true);
+/// A full disk refuses the same records in each exchange, so the next one waits until they amount
+/// to a low rate.
+void AntiEntropy::note_refused_bytes(const RepairTask& task, const ExchangeResult& result) {
+  if (result.outcome == ExchangeResult::Outcome::equal && !result.leaves_peer_behind) return;
+  const Duration rest = kRestPerRefusedByte * static_cast<int64_t>(result.moved.bytes);
+  for (const MemberNumber member : {task.one, task.other}) {
+    const bool was_source = member == task.other && restores_own_replica(task);
+    if (!view_.has_full_disk(member) || was_source) continue;
+    Instant& until = full_rests_until_[member];
+    until = std::min(std::max(until, calls_.now()) + rest, calls_.now() + kFullRestMax);
   }
 }
+
+// Reports.
 
 std::vector<PartitionKey> AntiEntropy::beyond_repair() const {
   std::vector<PartitionKey> partitions = damaged_.list();
@@ -516,29 +489,15 @@ std::vector<PartitionKey> AntiEntropy::beyond_repair() const {
   return partitions;
 }
 
-/// A node mends one partition at a time.
-void AntiEntropy::on_done(const msg::Done& answer, Instant now) {
-  if (answer.answer == Answer::busy) damaged_.note_busy(answer.id, now);
-}
-
-void AntiEntropy::pay_debts(const PartitionKey& partition, RepairActions* actions) {
-  std::vector<msg::OwedRepair> paid = debts_.take_paid(partition);
-  if (paid.empty()) return;
-  counters_.debts_paid += paid.size();
-  actions->sends.push_back(
-      {self_, msg::OwedPaid{ids_.next(), view_.epoch(), std::move(paid), {}, refills_.life(), {}}});
-}
-
 size_t AntiEntropy::shared_partitions() const {
   std::set<PartitionKey> all;
-  for (const auto& [peer, partitions] : peers_.shared())
-    all.insert(partitions.begin(), partitions.end());
+  for (const auto& [peer, partitions] : shared_) all.insert(partitions.begin(), partitions.end());
   return all.size();
 }
 
 std::map<PartitionKey, Instant> AntiEntropy::proven_equal() const {
   std::map<PartitionKey, Instant> proven;
-  for (const auto& [peer, partitions] : peers_.shared()) {
+  for (const auto& [peer, partitions] : shared_) {
     for (const PartitionKey& partition : partitions) {
       Instant oldest = Instant::max();
       bool all = true;

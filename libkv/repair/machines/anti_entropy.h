@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "libkv/base/random.h"
+#include "libkv/base/task_group.h"
 #include "libkv/repair/machines/damaged_copies.h"
 #include "libkv/repair/machines/pace.h"
 #include "libkv/repair/machines/partition_exchange.h"
@@ -43,34 +44,17 @@ class AntiEntropy {
   struct Settings {
     Duration interval = 5s;       ///< Between comparisons with a peer while idle.
     Duration owed_interval = 1s;  ///< Between looks at what the own node owes.
-    Duration answer_timeout = 5s;
     DamagedCopies::Settings damage;
-    Pace::Bounds exchanges = {1, 2, 8};  ///< At once: fewer while the nodes have much to do.
-    Duration second_look_after = 1s;     ///< Where only the trees tell that copies differ.
+    Duration second_look_after = 1s;  ///< Where only the trees tell that copies differ.
     /// A refill waits so long for what would make it cheaper: a near source that is suspected or
     /// fails, a suspected member whose votes on cp keys it needs, or its own member's kv-repair.
     Duration refill_wait = 3s;
     ExchangeSettings exchange;
   };
-  AntiEntropy(MemberNumber self, RepairRequestIds ids, Settings settings, uint64_t seed);
-  AntiEntropy(const AntiEntropy&) = delete;
-  AntiEntropy& operator=(const AntiEntropy&) = delete;
+  /// `calls` must outlive it.
+  AntiEntropy(MemberNumber self, Calls& calls, Settings settings, uint64_t seed);
 
-  void on_view(const View& view, Instant now, RepairActions* actions);
-  void on_tick(Instant now, RepairActions* actions);
-  void on_transfers(const Transfers& transfers);
-  void on_roots(const msg::TreeRootsTold& answer, Instant now, RepairActions* actions);
-  void on_owed(const msg::OwedTold& answer, Instant now, RepairActions* actions);
-  /// Takes an answer for an exchange.
-  template <typename Told>
-  void on_answer(Told answer, Instant now, RepairActions* actions) {
-    const std::optional<Calls::Trip> trip = calls_.on_answer(std::move(answer), now, actions);
-    if (trip && std::is_same_v<Told, msg::Fetched>) pace_of(trip->member).on_answer(trip->time);
-    if (trip && std::is_same_v<Told, msg::CopyPage>) pace_copies(trip->member);
-    reap(now, actions);
-  }
-  void on_done(const msg::Done& answer, Instant now);
-  Instant next_wake() const { return std::min(wake_, calls_.next_wake()); }
+  void on_view(const View& view);
 
   struct Counters {
     uint64_t comparisons = 0, exchanges = 0, failed = 0, debts_paid = 0;
@@ -81,20 +65,15 @@ class AntiEntropy {
   /// The own damaged copies whose blocks no other copy can replace.
   std::vector<PartitionKey> beyond_repair() const;
   /// Compares all shared partitions at once, and not only when that is due.
-  void compare_now(Instant now, RepairActions* actions);
+  void compare_now();
   /// When each partition was last found equal with every other slot; absent: never yet.
   std::map<PartitionKey, Instant> proven_equal() const;
   /// How many partitions this member has that others have too: those which can be proven equal.
   size_t shared_partitions() const;
   /// The same partitions, by peer.
-  std::map<MemberNumber, std::vector<PartitionKey>> shared() const { return peers_.shared(); }
+  const std::map<MemberNumber, std::vector<PartitionKey>>& shared() const { return shared_; }
 
  private:
-  struct Running {
-    Task<ExchangeResult> exchange;
-    RepairTask task;
-    Instant began;
-  };
   /// Copies of which only the trees have told so far that they differ.
   struct Doubt {
     std::vector<uint32_t> leaves;  ///< That differed at the first look.
@@ -102,77 +81,73 @@ class AntiEntropy {
     Instant look_at{};
   };
 
-  struct Comparison {  ///< Roots asked of both sides, for one peer.
-    msg::RequestId own_id = 0, peer_id = 0;
-    std::map<PartitionKey, uint64_t> own, theirs;
-    std::set<PartitionKey> refilling;  ///< Theirs.
-    std::set<PartitionKey> own_refilling;
-    bool own_told = false, peer_told = false;
-    bool in_doubt = false;  ///< The start of one of the two has no verdict.
-    Instant asked{};
-  };
-  void compare_with(MemberNumber peer, const std::vector<PartitionKey>& partitions, Instant now,
-                    RepairActions* actions);
-  void finish_comparison(MemberNumber peer, Instant now, RepairActions* actions);
-  void drop_outdated(const Comparison& comparison, RepairActions* actions);
-  void note_losses(const msg::OwedTold& answer, Instant now);
+  bool is_active() const { return view_.map && view_.is_up(self_, DaemonKind::node); }
+  void forget_changed_rows(const View& next);
+
+  Task<> watch_own_node();
+  void take_owed(const msg::OwedTold& owed);
+  Task<> ask_for_consents(MemberNumber peer, std::vector<PartitionKey> partitions);
+  void look_after_damage();
+  Task<> mend(PartitionKey partition);
+  void pay_debts(const PartitionKey& partition);
+
+  Task<> watch_peer(MemberNumber peer);
+  Task<> compare_roots(MemberNumber peer);
+  void drop_outdated(const std::map<PartitionKey, msg::TreeRoot>& peers_roots);
+  void compare_all_now();
+
   void enqueue(const RepairTask& task, bool urgent);
-  PartitionSlots slots_of(const PartitionKey& partition) const;
-  bool is_left_to_peer(const RepairTask& task, Instant now) const;
-  bool waits_for_nearer(const RepairTask& task, Instant now) const;
-  bool waits_for_voters(const PartitionKey& partition, Instant now) const;
-  Pace& pace_of(MemberNumber member);
-  void pace_copies(MemberNumber source);
-  void note_refused_bytes(const RepairTask& task, const ExchangeResult& result, Instant now);
+  Task<> run_exchanges();
+  void begin_exchanges();
+  bool must_wait(const RepairTask& task);
+  bool is_needless(const RepairTask& task) const;
+  bool is_left_to_peer(const RepairTask& task) const;
+  bool waits_for_nearer(const RepairTask& task) const;
+  bool waits_for_voters(const PartitionKey& partition) const;
   bool restores_own_replica(const RepairTask& task) const;
-  bool rests_for_full_disk(const RepairTask& task, Instant now) const;
+  bool rests_for_full_disk(const RepairTask& task) const;
   bool lacks_something(const RepairTask& task) const;
   bool refills_beside_full_disk(const PartitionKey& partition) const;
-  void look_again_if_due(Instant now);
-  void begin(const RepairTask& task, Instant now, RepairActions* actions);
-  void pay_debts(const PartitionKey& partition, RepairActions* actions);
-  void pump(Instant now, RepairActions* actions);
-  void reap(Instant now, RepairActions* actions);
-  void conclude(const Running& ended, ExchangeResult result, Instant now, RepairActions* actions);
-  void note_failure(const Running& ended, const ExchangeResult& result, Instant now);
-  void note_salvage(const Running& ended, const ExchangeResult& result, Instant now,
-                    RepairActions* actions);
-  void look_after_damage(Instant now, RepairActions* actions);
-  void forget_changed_rows(const View& next);
-  void ask_owed(Instant now, RepairActions* actions);
+
+  Task<> exchange(RepairTask task);
+  PartitionSlots slots_of(const PartitionKey& partition) const;
+  void conclude(const RepairTask& task, Instant began, ExchangeResult result);
+  void note_refused_bytes(const RepairTask& task, const ExchangeResult& result);
+  void note_failure(const RepairTask& task, Instant began, const ExchangeResult& result);
+  void note_salvage(const RepairTask& task, Instant began, const ExchangeResult& result);
 
   const MemberNumber self_;
-  RepairRequestIds ids_;
+  Calls& calls_;
   const Settings settings_;
   Random random_;
   View view_;
   const PartitionPeers peers_{self_, view_};
+  std::map<MemberNumber, std::vector<PartitionKey>> shared_;
   SyncProofs proofs_;
   RepairDebts debts_{peers_, proofs_};
-  Refills refills_{peers_, proofs_, ids_};
-  Transfers transfers_;
-  Instant wake_{};
-  std::map<MemberNumber, Instant> compare_at_;
-  std::map<MemberNumber, Comparison> comparing_;
+  Refills refills_{peers_, proofs_, calls_};
+  DamagedCopies damaged_;
+  std::set<PartitionKey> outdated_;  ///< As the own kv-node has last listed them.
+  std::set<MemberNumber> asked_for_consents_;
+
+  std::map<MemberNumber, Instant> compare_at_;  ///< Each of these peers has a task.
+  Signal schedule_changed_;                     ///< The view or `compare_at_` has changed.
+  std::set<ReplicaName> refill_themselves_;     ///< Others' copies, as last told.
+
   std::deque<RepairTask> queue_;
   std::set<RepairTask> queued_;
-  Calls calls_{ids_, settings_.answer_timeout};
-  CopyPace copy_pace_;
-  std::vector<Running> running_;
+  std::map<PartitionKey, RepairTask> running_;
+  Signal may_begin_;  ///< An exchange was queued or has ended, or the view has changed.
+  ExchangePace pace_;
   std::map<RepairTask, Doubt> doubts_;
-  std::map<MemberNumber, Pace> paces_;       ///< By how quickly each node answers.
-  std::set<ReplicaName> refill_themselves_;  ///< Others' copies, as last told.
-  size_t fillers_ = 0;                       ///< Members that fill copies, by the map.
-  std::set<PartitionKey> refills_begun_;     ///< Their nearest source was tried.
+  size_t fillers_ = 0;                    ///< Members that fill copies, by the map.
+  std::set<PartitionKey> refills_begun_;  ///< Their nearest source was tried.
   std::map<MemberNumber, Instant> full_rests_until_;
   /// Until when refills wait for a suspected member, and for the kv-repair of one that refills.
   std::map<MemberNumber, Instant> suspect_awaited_until_, repair_awaited_until_;
-  DamagedCopies damaged_;
-  std::set<PartitionKey> outdated_;  ///< As the own kv-node has last listed them.
-  msg::RequestId owed_id_ = 0;
-  Instant owed_at_{};
-  Instant ask_owed_at_{};
+
   Counters counters_;
+  TaskGroup tasks_;
 };
 
 }  // namespace kv

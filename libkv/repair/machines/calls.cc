@@ -1,24 +1,41 @@
 #include "libkv/repair/machines/calls.h"
 
+#include <algorithm>
+#include <memory>
+
 namespace kv {
 
-Calls::Wait::Wait(Calls& all, Instant until, const Call& awaited)
-    : owner(all), call(awaited), timer(all.timers_.emplace_hint(all.timers_.end(), until, this)) {
-  if (call.id == 0) return;
-  owner.calls_.emplace_hint(owner.calls_.end(), call.id, this);
-  owner.extend(*this);
+Task<> Calls::await_answer(Call call, CallOptions options) {
+  calls_.emplace_hint(calls_.end(), call.id, &call);
+  const auto forget = [this](const Call* ended) { calls_.erase(ended->id); };
+  const std::unique_ptr<Call, decltype(forget)> listed(&call, forget);
+  const Instant sent = now();
+  while (true) {
+    const Instant deadline = std::max(sent, busy_until_[call.member]) + options.timeout;
+    if (now() >= deadline) co_return;
+    Wait answer(*this, deadline, options.cancel);
+    call.wait = &answer;
+    if (co_await answer) co_return;
+  }
 }
 
-Calls::Wait::~Wait() {
-  owner.timers_.erase(timer);
-  owner.calls_.erase(call.id);
+Task<Answer> Calls::propose(ClusterMap map, Duration timeout) {
+  msg::Proposed told;
+  told.answer = kNoAnswer;
+  const msg::RequestId id = next_id();
+  actions.proposals.push_back({id, timeout, std::make_shared<const ClusterMap>(std::move(map))});
+  co_await await_answer({id, 0, &typeid(told), &told}, {timeout});
+  co_return told.answer;
 }
 
-void Calls::extend(Wait& wait) {
-  const Instant until = transfers_.busy_until(wait.call.member) + timeout_;
-  if (until <= wait.timer->first) return;
-  timers_.erase(wait.timer);
-  wait.timer = timers_.emplace(until, &wait);
+void Calls::extend(MemberNumber member, Instant until) {
+  Instant& known = busy_until_[member];
+  known = std::max(known, until);
+}
+
+void Calls::on_transfers(const Transfers& transfers) {
+  transfers_ = transfers;
+  for (const auto& [member, each] : transfers.links) extend(member, each.busy_until);
 }
 
 MemberLink Calls::slower_link(MemberNumber one, MemberNumber other) const {
@@ -27,27 +44,6 @@ MemberLink Calls::slower_link(MemberNumber one, MemberNumber other) const {
       first.bytes_per_second != 0 &&
       (second.bytes_per_second == 0 || first.bytes_per_second < second.bytes_per_second);
   return is_first_slower ? first : second;
-}
-
-Task<> Calls::sleep(Duration time) {
-  if (time <= Duration::zero()) co_return;
-  Wait wait(*this, now_ + time, {});
-  co_await wait;
-}
-
-void Calls::enter(Instant now, RepairActions* actions) {
-  now_ = now;
-  actions_ = actions;
-}
-
-void Calls::on_tick(Instant now, RepairActions* actions) {
-  enter(now, actions);
-  while (next_wake() <= now) timers_.begin()->second->task.resume();
-}
-
-void Calls::on_transfers(const Transfers& transfers) {
-  transfers_ = transfers;
-  for (const auto& [id, wait] : calls_) extend(*wait);
 }
 
 }  // namespace kv

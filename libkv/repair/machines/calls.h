@@ -1,107 +1,92 @@
-// Lets kv-repair's tasks (base/task.h) call kv-nodes and sleep. Like a state machine, it is given
-// the time and the answers, and returns actions, so the simulator runs it. Pure.
+// Lets kv-repair's tasks call kv-nodes and propose maps. It is given the time and the answers, and
+// returns actions, so the simulator runs it. Pure.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <typeinfo>
+#include <utility>
 
-#include "libkv/base/task.h"
+#include "libkv/base/scheduler.h"
 #include "libkv/model/transfers.h"
 #include "libkv/repair/machines/repair_actions.h"
 
 namespace kv {
 
-/// It must outlive the tasks that use it.
-class Calls {
+struct CallOptions {
+  Duration timeout = 5s;
+  Signal* cancel = nullptr;  ///< It ends the call without an answer.
+};
+
+class Calls : public Scheduler {
  public:
-  /// The answer of a call to which the kv-node has not replied in time. No kv-node sends it.
+  /// The answer of a call that has timed out or was cancelled. No kv-node sends it.
   static constexpr Answer kNoAnswer = Answer::unavailable;
 
-  /// `ids` must outlive it.
-  Calls(RepairRequestIds& ids, Duration timeout) : ids_(ids), timeout_(timeout) {}
-  Calls(const Calls&) = delete;
-  Calls& operator=(const Calls&) = delete;
+  /// The ids follow `last_id`, which should be random: an answer to an earlier process must not
+  /// match.
+  explicit Calls(msg::RequestId last_id = 0) : last_id_(last_id) {}
 
   // For tasks.
 
-  Instant now() const { return now_; }
-  RepairActions& actions() { return *actions_; }
-  RepairRequestIds& ids() { return ids_; }
-  Duration timeout() const { return timeout_; }
+  RepairActions actions;
+
+  /// Sends the request at once. The timeout does not run while the member's link is busy.
+  template <typename Request>
+  Task<typename Request::Told> ask(MemberNumber to, Request request, CallOptions options = {}) {
+    typename Request::Told told;
+    told.answer = kNoAnswer;
+    const msg::RequestId id = send(to, std::move(request));
+    co_await await_answer({id, to, &typeid(told), &told}, options);
+    co_return told;
+  }
+  /// Sends a request whose answer does not matter.
+  template <typename Request>
+  msg::RequestId send(MemberNumber to, Request request) {
+    request.id = next_id();
+    actions.sends.push_back({to, std::move(request)});
+    return last_id_;
+  }
+  /// Asks the own member's kv-gossip to make this the next map.
+  Task<Answer> propose(ClusterMap map, Duration timeout);
+  /// Restarts the timeouts of the member's calls, because they are queued behind one that it has
+  /// just answered.
+  void note_progress(MemberNumber member) { extend(member, now()); }
+
+  msg::RequestId next_id() { return ++last_id_; }
   MemberLink link(MemberNumber member) const { return transfers_.of(member); }
   /// Returns the slower of the links to these members.
   MemberLink slower_link(MemberNumber one, MemberNumber other) const;
 
-  /// Sends the request at once. The timeout does not run while the member's link is busy.
-  template <typename Request>
-  Task<typename Request::Told> ask(MemberNumber to, Request request) {
-    typename Request::Told told;
-    told.answer = kNoAnswer;
-    const msg::RequestId id = request.id = ids_.next();
-    actions_->sends.push_back({to, std::move(request)});
-    Wait wait(*this, now_ + timeout_, {id, to, now_, &typeid(told), &told});
-    co_await wait;
-    co_return told;
-  }
-  Task<> sleep(Duration time);
-
   // For their owner.
 
-  /// Call it before a task is started. `actions` must be valid until that has returned.
-  void enter(Instant now, RepairActions* actions);
-
-  struct Trip {
-    MemberNumber member = 0;
-    Duration time{};
-  };
-  /// Resumes the task that awaits this answer. Returns nothing if there is none.
+  /// Resumes the task that awaits this answer. Returns false if there is none.
   template <typename Told>
-  std::optional<Trip> on_answer(Told told, Instant now, RepairActions* actions) {
+  bool on_answer(Told told, Instant now) {
     const auto found = calls_.find(told.id);
-    if (found == calls_.end() || *found->second->call.type != typeid(Told)) return std::nullopt;
-    const Wait& wait = *found->second;
-    const Trip trip{wait.call.member, now - wait.call.sent};
-    *static_cast<Told*>(wait.call.told) = std::move(told);
-    enter(now, actions);
-    wait.task.resume();
-    return trip;
+    if (found == calls_.end() || *found->second->type != typeid(Told)) return false;
+    *static_cast<Told*>(found->second->told) = std::move(told);
+    found->second->wait->wake();
+    run_woken(now);
+    return true;
   }
-  void on_tick(Instant now, RepairActions* actions);
   void on_transfers(const Transfers& transfers);
-  Instant next_wake() const { return timers_.empty() ? Instant::max() : timers_.begin()->first; }
 
  private:
   struct Call {
-    msg::RequestId id = 0;  ///< Zero for a sleep.
+    msg::RequestId id = 0;
     MemberNumber member = 0;
-    Instant sent{};
     const std::type_info* type = nullptr;
     void* told = nullptr;
-  };
-  /// It lives in the task's frame, so a task that is cancelled leaves nothing behind.
-  struct Wait : std::suspend_always {
-    Wait(Calls& all, Instant until, const Call& awaited);
-    Wait(const Wait&) = delete;
-    Wait& operator=(const Wait&) = delete;
-    ~Wait();
-    void await_suspend(std::coroutine_handle<> waiter) { task = waiter; }
-
-    Calls& owner;
-    const Call call;
-    std::multimap<Instant, Wait*>::iterator timer;
-    std::coroutine_handle<> task;
+    Wait* wait = nullptr;
   };
 
-  void extend(Wait& wait);
+  Task<> await_answer(Call call, CallOptions options);
+  void extend(MemberNumber member, Instant until);
 
-  RepairRequestIds& ids_;
-  const Duration timeout_;
-  Instant now_{};
-  RepairActions* actions_ = nullptr;
+  msg::RequestId last_id_;
   Transfers transfers_;
-  std::multimap<Instant, Wait*> timers_;
-  std::map<msg::RequestId, Wait*> calls_;
+  std::map<MemberNumber, Instant> busy_until_;
+  std::map<msg::RequestId, Call*> calls_;
 };
 
 }  // namespace kv

@@ -63,15 +63,12 @@ bool DamagedCopies::is_beyond_repair(const PartitionKey& partition,
   });
 }
 
-void DamagedCopies::note_asked(const PartitionKey& partition, msg::RequestId id, Instant now) {
-  Copy& copy = copies_.at(partition);
-  copy.asked = id;
-  copy.ask_at = now + settings_.ask_again_after;
+void DamagedCopies::note_asked(const PartitionKey& partition, Instant now) {
+  copies_.at(partition).ask_at = now + settings_.ask_again_after;
 }
 
-void DamagedCopies::note_busy(msg::RequestId id, Instant now) {
-  for (auto& [partition, copy] : copies_)
-    if (copy.asked == id) copy.ask_at = now;
+void DamagedCopies::note_busy(const PartitionKey& partition, Instant now) {
+  if (contains(partition)) copies_.at(partition).ask_at = now;
 }
 
 }  // namespace kv

@@ -54,9 +54,9 @@ class DamagedCopies {
   /// True if no other copy can replace the damaged blocks. REQUIRES: contains(partition).
   bool is_beyond_repair(const PartitionKey& partition, const std::set<MemberNumber>& others) const;
 
-  void note_asked(const PartitionKey& partition, msg::RequestId id, Instant now);
+  void note_asked(const PartitionKey& partition, Instant now);
   /// The kv-node was busy, so the request may be repeated at once.
-  void note_busy(msg::RequestId id, Instant now);
+  void note_busy(const PartitionKey& partition, Instant now);
 
  private:
   struct Salvage {
@@ -67,7 +67,6 @@ class DamagedCopies {
     std::map<MemberNumber, Salvage> salvages;
     Instant since{};
     Instant ask_at{};
-    msg::RequestId asked = 0;
   };
 
   const MemberNumber self_;

@@ -1,83 +1,100 @@
 #include "libkv/repair/machines/hint_replay.h"
 
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/base/task_group.h"
 #include "libkv/ring/preference_list.h"
 #include "libkv/ring/slot_members.h"
 
 namespace kv {
 
-HintReplay::HintReplay(MemberNumber self, RepairRequestIds ids, Settings settings)
-    : self_(self), ids_(ids), settings_(settings) {}
-
-void HintReplay::on_view(const View& view, Instant now, RepairActions* actions) {
-  // Somebody came back, or owners changed: do not wait for the interval.
-  bool is_news = view.epoch() != view_.epoch();
+void HintReplay::on_view(const View& view) {
+  has_news_ |= view.epoch() != view_.epoch();
   for (const auto& [member, state] : view.liveness)
-    is_news |= state.is_up(DaemonKind::node) &&
-               (!view_.is_up(member, DaemonKind::node) ||
-                view_.has_full_disk(member) != view.has_full_disk(member));
-  if (is_news) {
-    wake_ = now;
-    vain_version_.reset();
-  }
+    has_news_ |= state.is_up(DaemonKind::node) &&
+                 (!view_.is_up(member, DaemonKind::node) ||
+                  view_.has_full_disk(member) != view.has_full_disk(member));
   view_ = view;
-  on_tick(now, actions);
+  if (has_news_) news_.notify();
 }
 
-void HintReplay::on_tick(Instant now, RepairActions* actions) {
-  if (listing_ != 0 && now - listed_at_ >= settings_.answer_timeout) listing_ = 0;
-  for (auto it = sent_.begin(); it != sent_.end();) {
-    if (now - std::max(it->second.sent, heard_[it->second.to]) < settings_.answer_timeout) {
-      ++it;
-      continue;
-    }
-    pace_[it->second.to].on_failure();
-    --in_flight_[it->second.to];
-    ++counters_.timed_out;
-    silent_.insert(it->second.to);
-    it = sent_.erase(it);
-  }
-  if (!page_.empty()) {
-    pump(now, actions);
-  } else if (listing_ == 0 && now >= wake_) {
-    list_page(now, actions);
-  } else if (listing_ != 0) {
-    wake_ = listed_at_ + settings_.answer_timeout;
+/// Makes a pass after each interval, and at once when there is news.
+Task<> HintReplay::run() {
+  co_await calls_.until(news_, [this] { return view_.map != nullptr; });
+  while (true) {
+    if (std::exchange(has_news_, false)) undeliverable_version_.reset();
+    silent_.clear();
+    co_await replay_all();
+    co_await calls_.wait(news_, calls_.now() + settings_.interval);
   }
 }
 
-void HintReplay::on_transfers(const Transfers& transfers) {
-  for (const auto& [member, link] : transfers.links)
-    heard_[member] = std::max(heard_[member], link.busy_until);
-}
-
-void HintReplay::list_page(Instant now, RepairActions* actions) {
-  if (!view_.map) {
-    wake_ = now + settings_.interval;
-    return;
-  }
+/// Lists one page of hints after the other, replays it, and rests if the kv-node serves clients. It
+/// stops at the first page if nothing has changed since a pass that could send no hint.
+Task<> HintReplay::replay_all() {
   msg::HintList list;
-  list.id = listing_ = ids_.next();
-  list.epoch = view_.epoch();
-  list.after_keyspace = after_keyspace_;
-  list.after = after_;
   list.records_max = settings_.records_per_page;
-  listed_at_ = now;
-  wake_ = now + settings_.answer_timeout;
-  actions->sends.push_back({self_, std::move(list)});
+  std::optional<uint64_t> version;
+  bool has_sent = false;
+  while (true) {
+    const Instant began = calls_.now();
+    list.epoch = view_.epoch();
+    msg::HintsListed page = co_await calls_.ask(self_, list);
+    if (page.answer == Calls::kNoAnswer) continue;
+    if (page.answer != Answer::ok) co_return;
+    if (page.hints.empty()) break;
+    if (!version && undeliverable_version_ == page.version) co_return;
+    version = version.value_or(page.version);
+    undeliverable_version_.reset();
+    list.after_keyspace = page.hints.back().keyspace;
+    list.after = page.hints.back().key.view();
+    has_sent |= co_await replay_page(std::move(page.hints));
+    if (!page.more) break;
+    co_await calls_.sleep(rest_after(calls_.now() - began, page.clients));
+  }
+  if (!has_sent) undeliverable_version_ = version;
 }
 
-bool HintReplay::knows(KeyspaceId keyspace) const {
-  return view_.map && view_.map->keyspace(keyspace) != nullptr;
+/// Delivers the hints to all their members at once, and then strikes the owners that need them no
+/// longer. Returns false if no member could be sent anything.
+Task<bool> HintReplay::replay_page(std::vector<msg::Hint> hints) {
+  msg::HintStrikes strikes;
+  strikes.epoch = view_.epoch();
+  std::vector<Delivery> page;
+  for (msg::Hint& hint : hints)
+    if (view_.map->keyspace(hint.keyspace) != nullptr) page.push_back(plan(std::move(hint)));
+  std::map<MemberNumber, std::vector<Delivery*>> by_member;
+  for (Delivery& each : page) {
+    const bool has_value = each.hint.record.value_bytes() > 0;
+    for (const MemberNumber to : each.needs | std::views::values | std::views::join) {
+      if (!view_.is_up(to, DaemonKind::node) || (has_value && view_.has_full_disk(to))) continue;
+      std::vector<Delivery*>& queue = by_member[to];
+      if (queue.empty() || queue.back() != &each) queue.push_back(&each);
+    }
+  }
+
+  std::vector<Task<>> senders;
+  senders.reserve(by_member.size());
+  for (auto& [to, deliveries] : by_member)
+    senders.push_back(deliver_all(to, std::move(deliveries)));
+  for (Task<>& sender : senders) co_await sender;
+
+  for (const auto& [hint, needs] : page)
+    for (const auto& [owner, members] : needs)
+      if (members.empty())
+        strikes.strikes.push_back({hint.keyspace, hint.key, owner, digest_of(hint.record)});
+  counters_.struck += strikes.strikes.size();
+  // If this is lost, the next pass finds the same hints.
+  if (!strikes.strikes.empty()) calls_.send(self_, std::move(strikes));
+  co_return !senders.empty();
 }
 
-void HintReplay::plan(msg::Hint hint) {
-  Waiting waiting{std::move(hint), {}, {}};
-  waiting.digest = digest_of(waiting.hint.record);
-  const Keyspace& keyspace = *view_.map->keyspace(waiting.hint.keyspace);
-  const PreferenceList list = preference_list(*view_.map, keyspace, waiting.hint.key.view());
+HintReplay::Delivery HintReplay::plan(msg::Hint hint) const {
+  const Keyspace& keyspace = *view_.map->keyspace(hint.keyspace);
+  const PreferenceList list = preference_list(*view_.map, keyspace, hint.key.view());
   std::set<MemberNumber> all;
   std::map<MemberNumber, std::set<MemberNumber>> of_slot;  // With whom a member shares its slot.
   for (const Slot& slot : list.slots) {
@@ -90,143 +107,65 @@ void HintReplay::plan(msg::Hint hint) {
     for (const MemberNumber member : members)
       of_slot[member].merge(KV_PLANTED(hint_for_one_of_two) ? std::set{member} : std::set(members));
   }
-  const size_t index = page_.size();
-  std::set<MemberNumber> targets;
-  for (const MemberNumber named : waiting.hint.owners) {
-    std::set<MemberNumber>& needs = waiting.needs[named];
+  Delivery delivery{std::move(hint), {}};
+  if (all.empty()) return delivery;  // All owners are dead, so the hint may be the last copy.
+  for (const MemberNumber named : delivery.hint.owners) {
     const auto slot = of_slot.find(named);
-    needs = slot != of_slot.end() ? slot->second : all;
-    if (slot == of_slot.end() && KV_PLANTED(hint_for_one_of_all)) needs = {*all.begin()};
-    targets.insert(needs.begin(), needs.end());
+    delivery.needs[named] = slot != of_slot.end()             ? slot->second
+                            : KV_PLANTED(hint_for_one_of_all) ? std::set{*all.begin()}
+                                                              : all;
   }
-  const bool has_value = waiting.hint.record.value_bytes() > 0;
-  for (const MemberNumber target : targets)
-    if (view_.is_up(target, DaemonKind::node) && !(has_value && view_.has_full_disk(target)))
-      to_send_.emplace_back(index, target);
-  page_.push_back(std::move(waiting));
+  return delivery;
 }
 
-void HintReplay::on_hints(const msg::HintsListed& answer, Instant now, RepairActions* actions) {
-  if (answer.id != listing_) return;
-  listing_ = 0;
-  if (answer.answer != Answer::ok) round_found_ = false;  // Not all of them were seen.
-  if (answer.answer != Answer::ok || answer.hints.empty()) return end_round(now);
-  const bool is_first = after_keyspace_ == 0 && after_.empty();
-  if (is_first && vain_version_ == answer.version) return end_round(now);
-  if (is_first) round_version_ = answer.version;
-  more_ = answer.more;
-  clients_ = answer.clients;
-  page_epoch_ = view_.epoch();
-  round_found_ = true;
-  after_keyspace_ = answer.hints.back().keyspace;
-  after_ = std::string(answer.hints.back().key.view());
-  for (const msg::Hint& hint : answer.hints)
-    if (knows(hint.keyspace)) plan(hint);
-  pump(now, actions);
+/// Keeps as many hints in flight as the member's window allows, until all are answered, or until
+/// the member is down or silent.
+Task<> HintReplay::deliver_all(MemberNumber to, std::vector<Delivery*> deliveries) {
+  Signal answered;
+  TaskGroup in_flight;
+  for (Delivery* delivery : deliveries) {
+    while (in_flight.size() >= paces_[to].window()) co_await calls_.wait(answered);
+    if (!view_.is_up(to, DaemonKind::node) || silent_.contains(to)) break;
+    in_flight.add(deliver(to, *delivery, answered));
+  }
+  while (in_flight.size() > 0) co_await calls_.wait(answered);
 }
 
-msg::Merge HintReplay::merge_of(const msg::Hint& hint) {
+/// Merges the hint's record into the member's replica, and notes whether the member still needs it.
+Task<> HintReplay::deliver(MemberNumber to, Delivery& delivery, Signal& answered) {
   msg::Merge merge;
-  merge.id = ids_.next();
   merge.epoch = view_.epoch();
-  merge.time_left = settings_.answer_timeout;
-  merge.keyspace = hint.keyspace;
-  merge.key = hint.key;
-  merge.record = hint.record;
-  merge.round = hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
-  return merge;
-}
-
-void HintReplay::pump(Instant now, RepairActions* actions) {
-  for (auto it = to_send_.begin(); it != to_send_.end();) {
-    const auto [index, to] = *it;
-    if (!view_.is_up(to, DaemonKind::node) || silent_.contains(to)) {
-      it = to_send_.erase(it);
-      continue;
-    }
-    if (in_flight_[to] >= pace_[to].window()) {
-      ++it;
-      continue;
-    }
-    msg::Merge merge = merge_of(page_[index].hint);
-    sent_[merge.id] = {index, to, now};
-    ++in_flight_[to];
-    actions->sends.push_back({to, std::move(merge)});
-    round_sent_ = true;
-    it = to_send_.erase(it);
+  merge.time_left = CallOptions().timeout;
+  merge.keyspace = delivery.hint.keyspace;
+  merge.key = delivery.hint.key;
+  merge.record = delivery.hint.record;
+  merge.round = delivery.hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
+  const Instant sent = calls_.now();
+  const Answer answer = (co_await calls_.ask(to, merge)).answer;
+  answered.notify();
+  if (answer == Calls::kNoAnswer) {
+    paces_[to].on_failure();
+    ++counters_.timed_out;
+    silent_.insert(to);
+    co_return;
   }
-  if (to_send_.empty() && sent_.empty()) {
-    finish_page(now, actions);
-  } else {
-    wake_ = now + settings_.answer_timeout / 4;
-  }
-}
-
-void HintReplay::on_merged(const msg::Merged& answer, Instant now, RepairActions* actions) {
-  const auto found = sent_.find(answer.id);
-  if (found == sent_.end()) return;
-  const Delivery delivery = found->second;
-  sent_.erase(found);
-  --in_flight_[delivery.to];
-  heard_[delivery.to] = std::max(heard_[delivery.to], now);
-  if (answer.answer == Answer::ok) {
-    pace_[delivery.to].on_answer(now - delivery.sent);
+  calls_.note_progress(to);
+  if (answer == Answer::ok) {
+    paces_[to].on_answer(calls_.now() - sent);
     ++counters_.delivered;
-    settle(delivery.hint, delivery.to);
-  } else if (answer.answer == Answer::stale_round) {
-    // No purge ends before its hints are delivered: this one is back on a disk that was set back.
-    settle(delivery.hint, delivery.to);
-  } else if (answer.answer == Answer::not_found) {
-    settle(delivery.hint, delivery.to);  // Its keyspace was dropped.
-  } else {
-    pace_[delivery.to].on_failure();
-    ++counters_.refused;
   }
-  if (answer.answer == Answer::refilling) {
-    // An owner whose start is not confirmed serves sloppy gets, so it needs the value. Its
-    // directory may be the wrong one, so the hint stays, and no answer is awaited.
-    msg::Merge copy = merge_of(page_[delivery.hint].hint);
-    copy.tentative = true;
-    actions->sends.push_back({delivery.to, std::move(copy)});
+  // No purge ends before its hints are delivered, so a hint of a stale round has come back with a
+  // disk that was set back. With *not found*, the keyspace was dropped.
+  if (answer == Answer::ok || answer == Answer::stale_round || answer == Answer::not_found) {
+    for (auto& [owner, members] : delivery.needs) members.erase(to);
+    co_return;
   }
-  pump(now, actions);
-}
-
-void HintReplay::settle(size_t index, MemberNumber by) {
-  Waiting& waiting = page_[index];
-  for (auto& [named, needs] : waiting.needs) {
-    if (needs.erase(by) == 0 || !needs.empty()) continue;
-    strikes_.push_back({waiting.hint.keyspace, waiting.hint.key, named, waiting.digest});
-  }
-}
-
-void HintReplay::finish_page(Instant now, RepairActions* actions) {
-  page_.clear();
-  if (!strikes_.empty()) {
-    msg::HintStrikes strikes;
-    strikes.id = ids_.next();
-    strikes.epoch = page_epoch_;
-    counters_.struck += strikes_.size();
-    strikes.strikes = std::move(strikes_);
-    strikes_.clear();
-    // A strike that is not done is found again by the next round: the hint still stands.
-    actions->sends.push_back({self_, std::move(strikes)});
-  }
-  if (!more_) return end_round(now);
-  wake_ = now + rest_after(now - listed_at_, clients_);
-  if (wake_ == now) list_page(now, actions);
-}
-
-// Where hints stand for owners that are all down, reading all of them again and again helps nobody:
-// until a hint is added or there is news of the members, a round is one page.
-void HintReplay::end_round(Instant now) {
-  after_keyspace_ = 0;
-  after_.clear();
-  silent_.clear();
-  if (round_sent_) vain_version_.reset();
-  if (round_found_ && !round_sent_) vain_version_ = round_version_;
-  round_found_ = round_sent_ = false;
-  wake_ = now + settings_.interval;
+  paces_[to].on_failure();
+  ++counters_.refused;
+  // An owner whose start is not confirmed serves sloppy gets, so it needs the value. Its directory
+  // may be the wrong one, so the hint stays.
+  merge.tentative = true;
+  if (answer == Answer::refilling) calls_.send(to, std::move(merge));
 }
 
 }  // namespace kv

@@ -1,32 +1,19 @@
-// Hint replay: hands the hints that its member's kv-node holds back to their owners, and has each
-// owner struck that durably acknowledged exactly what the hint then was (DeCandia et al. 2007,
-// 4.6).
+// Hint replay delivers the hints that its member's kv-node holds (DeCandia et al. 2007, 4.6).
 //
-//   idle ── tick ──▶ list a page from the own node
-//                      │ for each hint and each owner that is alive
-//                      ▼
-//                    Merge to the owner ── Merged ok ──▶ strike (hint's digest) at the own node
-//                      │ not ok, or no answer in time: the hint stays; another round brings it
-//                      ▼
-//                    page done ──▶ next page, or idle until the next tick
-//
-// A hint for a slot that moves goes to its owner and its successor, one for a member that is not
-// an owner, or whose slot is being dropped, to all owners; it is struck when all of them have
-// acknowledged. The hint may grow meanwhile: the node then keeps it, since the digest differs.
-// Beside clients it rests between two pages (pace.h). Pure; one at a time a page, windows per
-// owner.
+// An owner is struck from a hint once it has durably acknowledged the hint's record. If the hint
+// has grown meanwhile, its digest differs, and the kv-node keeps it. A hint for a slot that moves
+// must be acknowledged by the slot's owner and its successor. A hint for a member that is not an
+// owner, or whose slot is being dropped, must be acknowledged by all owners. Pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
-#include "libkv/model/transfers.h"
+#include "libkv/repair/machines/calls.h"
 #include "libkv/repair/machines/pace.h"
-#include "libkv/repair/machines/repair_actions.h"
 #include "libkv/ring/view.h"
 
 namespace kv {
@@ -34,18 +21,14 @@ namespace kv {
 class HintReplay {
  public:
   struct Settings {
-    Duration interval = 500ms;  ///< Between rounds that found nothing to do.
-    Duration answer_timeout = 5s;
+    Duration interval = 500ms;  ///< The pause between two passes over all hints.
     uint32_t records_per_page = 256;
   };
-  HintReplay(MemberNumber self, RepairRequestIds ids, Settings settings);
+  /// `calls` must outlive it.
+  HintReplay(MemberNumber self, Calls& calls, Settings settings)
+      : self_(self), calls_(calls), settings_(settings) {}
 
-  void on_view(const View& view, Instant now, RepairActions* actions);
-  void on_tick(Instant now, RepairActions* actions);
-  void on_transfers(const Transfers& transfers);
-  void on_hints(const msg::HintsListed& answer, Instant now, RepairActions* actions);
-  void on_merged(const msg::Merged& answer, Instant now, RepairActions* actions);
-  Instant next_wake() const { return wake_; }
+  void on_view(const View& view);
 
   struct Counters {
     uint64_t delivered = 0, refused = 0, timed_out = 0, struck = 0;
@@ -54,54 +37,33 @@ class HintReplay {
 
  private:
   struct Delivery {
-    size_t hint;
-    MemberNumber to;
-    Instant sent;
-  };
-  struct Waiting {  ///< A hint of the present page.
     msg::Hint hint;
-    Hash128 digest;
-    std::map<MemberNumber, std::set<MemberNumber>>
-        needs;  ///< Owner named → members to acknowledge.
+    /// For each owner that the hint names, the members that have yet to acknowledge it.
+    std::map<MemberNumber, std::set<MemberNumber>> needs;
   };
 
-  void list_page(Instant now, RepairActions* actions);
-  void plan(msg::Hint hint);
-  msg::Merge merge_of(const msg::Hint& hint);
-  void pump(Instant now, RepairActions* actions);
-  void settle(size_t hint, MemberNumber by);
-  void finish_page(Instant now, RepairActions* actions);
-  bool knows(KeyspaceId keyspace) const;
-  void end_round(Instant now);
+  Task<> run();
+  Task<> replay_all();
+  Task<bool> replay_page(std::vector<msg::Hint> hints);
+  Delivery plan(msg::Hint hint) const;
+  Task<> deliver_all(MemberNumber to, std::vector<Delivery*> deliveries);
+  Task<> deliver(MemberNumber to, Delivery& delivery, Signal& answered);
 
   const MemberNumber self_;
-  RepairRequestIds ids_;
+  Calls& calls_;
   const Settings settings_;
   View view_;
-  Instant wake_{};
-  msg::RequestId listing_ = 0;
-  Instant listed_at_{};
-  KeyspaceId after_keyspace_ = 0;
-  std::string after_;
-  bool more_ = false;
-  uint32_t clients_ = 0;  ///< Of the own node, as told with the page.
-  Epoch page_epoch_ = 0;  ///< By which map the page was planned.
-  bool round_found_ = false;
-  bool round_sent_ = false;
-  uint64_t round_version_ = 0;
-  std::optional<uint64_t> vain_version_;  ///< Of the hints when a whole round sent nothing.
-  std::vector<Waiting> page_;
-  std::vector<std::pair<size_t, MemberNumber>> to_send_;
-  std::map<msg::RequestId, Delivery> sent_;
-  std::map<MemberNumber, size_t> in_flight_;
-  std::map<MemberNumber, Pace> pace_;
-  /// When each owner last answered, or until when its connection is busy.
-  std::map<MemberNumber, Instant> heard_;
-  /// They have answered nothing for a whole timeout. The rest of the round leaves them out, so that
-  /// the other owners' hints do not wait for them.
+  /// The owners have changed, or one can take hints again, since the present pass began.
+  bool has_news_ = false;
+  Signal news_;
+  /// The version of the hints, if the last pass could send none of them.
+  std::optional<uint64_t> undeliverable_version_;
+  std::map<MemberNumber, Pace> paces_;
+  /// These members have let a call time out. The rest of the pass skips them, so that the hints of
+  /// the others do not wait.
   std::set<MemberNumber> silent_;
-  std::vector<msg::HintStrike> strikes_;
   Counters counters_;
+  Task<> task_ = run();
 };
 
 }  // namespace kv

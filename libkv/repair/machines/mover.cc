@@ -1,6 +1,7 @@
 #include "libkv/repair/machines/mover.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace kv {
@@ -13,84 +14,78 @@ bool includes(const std::set<MemberNumber>& all, const std::set<MemberNumber>& s
 
 }  // namespace
 
-void Mover::on_view(const View& view, Instant now, RepairActions* actions) {
+void Mover::on_view(const View& view) {
   if (view.epoch() == view_.epoch() && view.liveness == view_.liveness) return;
   // An admin's change may be the cure for the rows that have kept the others waiting.
   if (view.map && view_.map && view.map->members != view_.map->members) pause_ = Duration::zero();
   view_ = view;
-  // Answers to earlier questions are outdated.
-  asked_.clear();
-  rests_until_ = {};
-  wake_ = now;
-  on_tick(now, actions);
+  ++views_;
+  view_changed_.notify();
 }
 
-void Mover::rest(Instant now) {
-  rests_until_ = now + settings_.rest;
-  pause_ = Duration::zero();
+bool Mover::leads() const {
+  if (!view_.map) return false;
+  const auto leader = std::ranges::find_if(view_.map->members, [this](const MemberInfo& each) {
+    return each.state != MemberState::dead && view_.is_up(each.number, DaemonKind::repair);
+  });
+  return leader != view_.map->members.end() && leader->number == self_;
 }
 
-void Mover::on_tick(Instant now, RepairActions* actions) {
-  if (proposal_ != 0 && now >= proposal_until_) proposal_ = 0;
-  if (!asked_.empty() && now >= asked_until_) {
-    asked_.clear();
-    decide(now, actions);
-  }
-  if (now < wake_) return;
-  wake_ = now + settings_.interval;
-  if (leads() && now >= rests_until_ && asked_.empty() && proposal_ == 0) ask(now, actions);
-}
-
-void Mover::on_transfers(const Transfers& transfers) {
-  for (const auto& [id, member] : asked_)
-    asked_until_ = std::max(asked_until_, transfers.busy_until(member));
-}
-
-void Mover::ask(Instant now, RepairActions* actions) {
-  words_.clear();
-  asked_until_ = now + settings_.answer_timeout;
-  for (const MemberInfo& member : view_.map->members) {
-    if (!view_.is_up(member.number, DaemonKind::node)) continue;
-    const msg::RequestId id = ids_.next();
-    asked_[id] = member.number;
-    actions->sends.push_back({member.number, msg::MoveStatus{id, view_.epoch()}});
+/// While this member leads, asks all kv-nodes, proposes the next map if one is due, and pauses. A
+/// change of the view makes the answers outdated, and ends the pause.
+Task<> Mover::run() {
+  while (true) {
+    while (!leads()) co_await calls_.wait(view_changed_);
+    const uint64_t view = views_;
+    const Instant began = calls_.now();
+    words_ = co_await ask_all();
+    if (views_ != view) continue;
+    Decision decision = decide();
+    if (decision.next) {
+      const Answer answer =
+          co_await calls_.propose(std::move(*decision.next), settings_.proposal_timeout);
+      changes_ += answer == Answer::ok ? 1 : 0;
+    }
+    if (decision.is_at_rest) pause_ = Duration::zero();
+    if (views_ != view) continue;
+    co_await calls_.wait(view_changed_,
+                         began + (decision.is_at_rest ? settings_.rest : settings_.interval));
   }
 }
 
-void Mover::on_status(const msg::MoveStatusTold& told, Instant now, RepairActions* actions) {
-  const auto asked = asked_.find(told.id);
-  if (asked == asked_.end()) return;
-  const MemberNumber member = asked->second;
-  asked_.erase(asked);
-  // An answer counts only for the map that the member holds.
-  if (told.answer == Answer::ok && told.epoch == view_.epoch()) {
-    words_[member] = {{told.filling.begin(), told.filling.end()},
-                      {told.hints.begin(), told.hints.end()},
-                      {told.silent.begin(), told.silent.end()},
-                      {told.returning.begin(), told.returning.end()},
-                      view_.has_full_disk(member)};
+Task<MoveWords> Mover::ask_all() {
+  std::map<MemberNumber, Task<msg::MoveStatusTold>> calls;
+  for (const MemberInfo& member : view_.map->members)
+    if (view_.is_up(member.number, DaemonKind::node))
+      calls.emplace(member.number, calls_.ask(member.number, msg::MoveStatus{0, view_.epoch()},
+                                              {settings_.answer_timeout, &view_changed_}));
+  MoveWords words;
+  for (auto& [member, call] : calls) {
+    const msg::MoveStatusTold told = co_await call;
+    // An answer counts only for the map that the member holds.
+    if (told.answer != Answer::ok || told.epoch != view_.epoch()) continue;
+    words[member] = {{std::from_range, told.filling},
+                     {std::from_range, told.hints},
+                     {std::from_range, told.silent},
+                     {std::from_range, told.returning},
+                     view_.has_full_disk(member)};
   }
-  if (asked_.empty()) decide(now, actions);
+  co_return words;
 }
 
-void Mover::decide(Instant now, RepairActions* actions) {
-  if (!leads() || proposal_ != 0) return;
-  if (pause_ == Duration::zero()) lengthen_pause(now);
-  if (RingStep back = turn_back(); back.next) return propose(std::move(*back.next), now, actions);
+Mover::Decision Mover::decide() {
+  if (pause_ == Duration::zero()) lengthen_pause();
+  if (RingStep back = turn_back(); back.next) return {std::move(back.next)};
   RingStep step = due_steps();
-  if (step.is_urgent) return propose(std::move(*step.next), now, actions);
-  const bool is_patient = step.waiting > 0 && now < partly_at_;
-  if (is_patient) {
-    // Moves may wait for these copies, and no other refill is left to share their change.
-    std::optional<ClusterMap> renewed = has_refills() ? std::nullopt : with_copies_taken_back();
-    if (renewed) propose(std::move(*renewed), now, actions);
-    return;
-  }
-  if (step.waiting > 0) lengthen_pause(now);
-  if (step.next) return propose(std::move(*step.next), now, actions);
-  if (RingStep begun = begin_more(); begun.next)
-    return propose(std::move(*begun.next), now, actions);
-  if (step.waiting == 0 && !step.awaits_quorums && all_told()) rest(now);
+  if (step.is_urgent) return {std::move(step.next)};
+  // Moves may wait for the copies that are taken back, once no refill is left to share their
+  // change.
+  if (step.waiting > 0 && calls_.now() < partly_at_)
+    return {has_refills() ? std::nullopt : with_copies_taken_back()};
+  if (step.waiting > 0) lengthen_pause();
+  if (step.next) return {std::move(step.next)};
+  if (RingStep begun = begin_more(); begun.next) return {std::move(begun.next)};
+  return {.is_at_rest = step.waiting == 0 && !step.awaits_quorums && have_all_answered()};
 }
 
 /// `waiting` leaves out the members that cannot work. The view changes when they can again.
@@ -103,25 +98,21 @@ RingStep Mover::due_steps() const {
       if (is_stalled(entry)) entry.second = {{}, {}, {}, {}, entry.second.is_full};
     step.waiting = take_steps(*view_.map, as_if_done).waiting;
   }
-  take_back_copies(&step);
+  // Copies with cp keys that had lost data are taken back once they are in sync. If other steps are
+  // due, that follows with the next change, and must not delay it.
+  for (const auto& [member, word] : words_)
+    if (can_work(member)) step.waiting += word.silent.size();
+  if (!step.next) step.next = with_copies_taken_back();
   return step;
 }
 
 /// True if each kv-node that is up has answered for this map. One that does not hold it yet is
 /// asked again; one that is down changes the view when it returns.
-bool Mover::all_told() const {
+bool Mover::have_all_answered() const {
   const std::vector<MemberInfo>& members = view_.map->members;
   return std::all_of(members.begin(), members.end(), [this](const MemberInfo& member) {
     return words_.count(member.number) != 0 || !view_.is_up(member.number, DaemonKind::node);
   });
-}
-
-/// Copies with linearizable keys that had lost something, and are level again.
-void Mover::take_back_copies(RingStep* step) const {
-  for (const auto& [member, word] : words_)
-    if (can_work(member)) step->waiting += word.silent.size();
-  // If other steps are due, these follow with the next change, and must not delay it.
-  if (!step->next) step->next = with_copies_taken_back();
 }
 
 /// Returns nothing if no copy waits for a change of its row.
@@ -139,9 +130,9 @@ bool Mover::has_refills() const {
   });
 }
 
-void Mover::lengthen_pause(Instant now) {
+void Mover::lengthen_pause() {
   pause_ = doubled(pause_, settings_.pause_max, settings_.pause_min);
-  partly_at_ = now + pause_;
+  partly_at_ = calls_.now() + pause_;
 }
 
 std::set<MemberNumber> Mover::ready() const {
@@ -175,20 +166,6 @@ RingStep Mover::begin_more() {
   begun_ready_ = std::move(ready);
   begun_full_ = std::move(full);
   return begin_moves(*view_.map, begun_ready_, begun_full_);
-}
-
-void Mover::propose(ClusterMap map, Instant now, RepairActions* actions) {
-  proposal_ = ids_.next();
-  proposal_until_ = now + settings_.proposal_timeout;
-  actions->proposals.push_back(
-      {proposal_, settings_.proposal_timeout, std::make_shared<const ClusterMap>(std::move(map))});
-}
-
-void Mover::on_proposed(const msg::Proposed& proposed, Instant now) {
-  if (proposed.id != proposal_) return;
-  proposal_ = 0;
-  if (proposed.answer == Answer::ok) ++changes_;
-  wake_ = std::min(wake_, now + settings_.interval);
 }
 
 }  // namespace kv

@@ -1,11 +1,5 @@
-// Leads the moves of partitions: asks each kv-node how far it is, and has the steps that are due
-// agreed on as the next map (ring/ring_moves.h).
-//
-//   resting ── another view ──▶ asking ── all answered, or too late ──▶ deciding
-//      ▲                          ▲                                        │
-//      │ nothing to do            └── after a while: some still fill ──────┤
-//      ├───────────────────────────────────────────────────────────────────┤
-//      └── agreed, or not ── proposing ◀── steps are due, or in vain ──────┘
+// Leads the moves of partitions. It asks each kv-node how far it is, and proposes the steps that
+// are due as the next map (ring/ring_moves.h).
 //
 // The kv-repair of the lowest member that runs one leads. If two believe that they lead, one of
 // them loses each compare-and-set, and plans anew.
@@ -19,14 +13,11 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <vector>
 
-#include "libkv/model/transfers.h"
-#include "libkv/repair/machines/map_leader.h"
-#include "libkv/repair/machines/repair_actions.h"
+#include "libkv/repair/machines/calls.h"
 #include "libkv/ring/map_change.h"
 #include "libkv/ring/ring_moves.h"
 #include "libkv/ring/view.h"
@@ -43,50 +34,45 @@ class Mover {
     /// Before only some of the steps are taken; doubled each time.
     Duration pause_min = 10s, pause_max = 5min;
   };
-  Mover(MemberNumber self, RepairRequestIds ids, const Settings& settings)
-      : self_(self), ids_(ids), settings_(settings) {}
+  /// `calls` must outlive it.
+  Mover(MemberNumber self, Calls& calls, const Settings& settings)
+      : self_(self), calls_(calls), settings_(settings) {}
 
-  void on_view(const View& view, Instant now, RepairActions* actions);
-  void on_tick(Instant now, RepairActions* actions);
-  void on_transfers(const Transfers& transfers);
-  void on_status(const msg::MoveStatusTold& told, Instant now, RepairActions* actions);
-  void on_proposed(const msg::Proposed& proposed, Instant now);
-  Instant next_wake() const { return wake_; }
+  void on_view(const View& view);
 
-  /// Whether this one leads, as far as it knows.
-  bool leads() const { return leads_map_changes(view_, self_); }
-  /// Maps that it had agreed on.
+  /// Returns true if this member leads, as far as it knows.
+  bool leads() const;
+  /// Returns how many of its maps were agreed.
   uint64_t changes() const { return changes_; }
 
  private:
-  void ask(Instant now, RepairActions* actions);
-  void decide(Instant now, RepairActions* actions);
-  bool all_told() const;
+  struct Decision {
+    std::optional<ClusterMap> next = {};
+    bool is_at_rest = false;
+  };
+
+  Task<> run();
+  Task<MoveWords> ask_all();
+  Decision decide();
+  bool have_all_answered() const;
   RingStep due_steps() const;
   bool can_work(MemberNumber member) const {
     return view_.is_up(member, DaemonKind::repair) && !view_.has_full_disk(member);
   }
-  void take_back_copies(RingStep* step) const;
   std::optional<ClusterMap> with_copies_taken_back() const;
   bool has_refills() const;
-  void lengthen_pause(Instant now);
+  void lengthen_pause();
   std::set<MemberNumber> ready() const;
   RingStep turn_back();
   RingStep begin_more();
-  void propose(ClusterMap map, Instant now, RepairActions* actions);
-  void rest(Instant now);
 
   const MemberNumber self_;
-  RepairRequestIds ids_;
+  Calls& calls_;
   const Settings settings_;
   View view_;
-  Instant wake_{};
-  Instant rests_until_{};
-  std::map<msg::RequestId, MemberNumber> asked_;
-  Instant asked_until_{};
+  uint64_t views_ = 0;  ///< Counts its changes.
+  Signal view_changed_;
   MoveWords words_;
-  msg::RequestId proposal_ = 0;
-  Instant proposal_until_{};
   Duration pause_{};
   Instant partly_at_{};    ///< Then some steps are taken though others are not due.
   Epoch begun_epoch_ = 0;  ///< By this map, and with these ready, nothing was to begin.
@@ -95,6 +81,7 @@ class Mover {
   std::vector<MemberInfo> served_;  ///< With these, and those ready, no move was in vain.
   std::set<MemberNumber> served_ready_;
   uint64_t changes_ = 0;
+  Task<> task_ = run();
 };
 
 }  // namespace kv

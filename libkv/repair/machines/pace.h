@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "libkv/base/planted.h"
 #include "libkv/base/time.h"
+#include "libkv/model/ids.h"
 
 namespace kv {
 
@@ -88,6 +90,25 @@ class CopyPace {
   int rest_quarters_ = 0;  // Of a step's duration.
   uint32_t worst_ = 0;
   Instant next_change_{};
+};
+
+/// The pace of a member's exchanges, which they adjust by the answers that they get.
+class ExchangePace {
+ public:
+  static constexpr Pace::Bounds kBounds = {1, 2, 8};
+
+  /// Returns the number of exchanges that may run while one with this member begins.
+  Pace& of(MemberNumber member) { return members_.try_emplace(member, kBounds).first->second; }
+  size_t widest_window() const {
+    size_t widest = kBounds.first;
+    for (const auto& [member, pace] : members_) widest = std::max(widest, pace.window());
+    return widest;
+  }
+
+  CopyPace copies;
+
+ private:
+  std::map<MemberNumber, Pace> members_;
 };
 
 }  // namespace kv

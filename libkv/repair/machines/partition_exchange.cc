@@ -51,11 +51,11 @@ using Differences = std::vector<Difference>;
 
 class Exchange {
  public:
-  Exchange(Calls& calls, CopyPace& copy_pace, ExchangePlan plan)
+  Exchange(Calls& calls, ExchangePace& pace, ExchangePlan plan)
       : calls_(calls),
-        copy_pace_(copy_pace),
+        pace_(pace),
         plan_(std::move(plan)),
-        salt_(plan_.shortens_hashes ? calls.ids().next() : 0) {
+        salt_(plan_.shortens_hashes ? calls.next_id() : 0) {
     for (const Slot& slot : plan_.slots.slots)
       for (const MemberNumber member : {slot.owner, reader_of(slot)})
         if (plan_.slots.is_up(member) && !contains(members_, member)) members_.push_back(member);
@@ -64,7 +64,7 @@ class Exchange {
   Task<Outcome> run() {
     std::optional<Leaves> leaves = co_await descend();
     if (table_copy_) {
-      co_await copy_tables(calls_, copy_pace_, *table_copy_, &result.moved);
+      co_await copy_tables(calls_, pace_, *table_copy_, &result.moved);
       result.records_copied = result.moved.records;
       if (KV_PLANTED(take_copy_as_proof)) co_return Outcome::equal;
       leaves = co_await descend();
@@ -340,7 +340,7 @@ class Exchange {
         0, plan_.epoch, {std::from_range, keys | std::views::transform(&Difference::name)}};
     std::vector<Task<msg::Fetched>> calls;
     for (size_t side = fetches->size(); side < count; ++side)
-      calls.push_back(calls_.ask(members_[side], request));
+      calls.push_back(fetch_from(members_[side], request));
     for (Task<msg::Fetched>& call : calls) {
       msg::Fetched told = co_await call;
       const size_t side = fetches->size();
@@ -360,6 +360,13 @@ class Exchange {
       fetches->push_back(std::move(told));
     }
     co_return true;
+  }
+
+  Task<msg::Fetched> fetch_from(MemberNumber member, msg::Fetch request) {
+    const Instant sent = calls_.now();
+    msg::Fetched told = co_await calls_.ask(member, std::move(request));
+    if (told.answer != Calls::kNoAnswer) pace_.of(member).on_answer(calls_.now() - sent);
+    co_return told;
   }
 
   /// Returns the places of the keys that have fitted into all answers, and puts the others back.
@@ -413,7 +420,7 @@ class Exchange {
     if (only_refills) choice = choices.for_own();
     if (choice.fetched == nullptr) {
       // Even a round that a full disk refuses brings the newest record to the own replica.
-      if (only_refills || !choices.is_round_refused()) calls_.actions().to_agree.push_back(name);
+      if (only_refills || !choices.is_round_refused()) calls_.actions.to_agree.push_back(name);
       lacks_agreement_ = true;
       return;
     }
@@ -437,7 +444,7 @@ class Exchange {
     result.moved.bytes += name.key.size() + record.value_bytes();
     msg::Merge request;
     request.epoch = plan_.epoch;
-    request.time_left = calls_.timeout();
+    request.time_left = CallOptions().timeout;
     request.keyspace = name.keyspace;
     request.key = name.key;
     request.record = record;
@@ -455,7 +462,7 @@ class Exchange {
   }
 
   Calls& calls_;
-  CopyPace& copy_pace_;
+  ExchangePace& pace_;
   ExchangePlan plan_;
   const ExchangeSettings& settings_ = plan_.settings;
   const uint64_t salt_;                                       // Of short hashes, or 0.
@@ -479,8 +486,8 @@ bool ExchangeResult::peer_is_damaged_in_own_gap() const {
   return damage_overlaps(peer.gaps, own.gaps);
 }
 
-Task<ExchangeResult> exchange_partition(Calls& calls, CopyPace& copy_pace, ExchangePlan plan) {
-  Exchange exchange(calls, copy_pace, std::move(plan));
+Task<ExchangeResult> exchange_partition(Calls& calls, ExchangePace& pace, ExchangePlan plan) {
+  Exchange exchange(calls, pace, std::move(plan));
   exchange.result.outcome = co_await exchange.run();
   co_return std::move(exchange.result);
 }

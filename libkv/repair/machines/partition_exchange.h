@@ -86,6 +86,6 @@ struct ExchangeResult {
 /// Descends both Merkle trees to the leaves that differ, after a table copy if the own replica
 /// lacks many keys. It then lists the keys of those leaves page by page, and merges the records
 /// that differ.
-Task<ExchangeResult> exchange_partition(Calls& calls, CopyPace& copy_pace, ExchangePlan plan);
+Task<ExchangeResult> exchange_partition(Calls& calls, ExchangePace& pace, ExchangePlan plan);
 
 }  // namespace kv

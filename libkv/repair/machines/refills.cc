@@ -10,7 +10,7 @@
 
 namespace kv {
 
-std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant now) {
+std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed) {
   if (std::exchange(life_, listed.life) != listed.life) {
     refilling_.clear();
     incomplete_.clear();
@@ -23,12 +23,15 @@ std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant 
     if (known == were_incomplete.end()) refilling_.erase(partition);
   }
   accepted_ = {listed.accepted.begin(), listed.accepted.end()};
+  std::erase_if(consent_at_,
+                [this](const auto& each) { return !accepted_.contains(each.first.first); });
   const bool moves_are_paused = peers_.view().map && peers_.view().map->moves_paused;
   const std::map<PartitionKey, Instant> before = std::exchange(refilling_, {});
   std::vector<RepairTask> tasks;
   for (const PartitionKey& partition : listed.refilling) {
     const auto known = before.find(partition);
-    const Instant since = refilling_[partition] = known != before.end() ? known->second : now;
+    const Instant since = refilling_[partition] =
+        known != before.end() ? known->second : calls_.now();
     const bool fills = peers_.filled_slot(partition) != nullptr;
     if (moves_are_paused && fills) continue;
     // Nothing else compares a successor's replica, so it must look for the end of a peer's refill.
@@ -41,50 +44,35 @@ std::vector<RepairTask> Refills::on_listed(const msg::OwedTold& listed, Instant 
   return tasks;
 }
 
-void Refills::ask_for_consents(Instant now, const Transfers& transfers, Duration timeout,
-                               RepairActions* actions) {
-  std::erase_if(consent_at_,
-                [this](const auto& each) { return !accepted_.contains(each.first.first); });
-  std::erase_if(consent_queries_, [&](const auto& each) {
-    const Instant since = std::max(each.second.asked, transfers.busy_until(each.first));
-    return now - since > timeout;
-  });
+std::map<MemberNumber, std::vector<PartitionKey>> Refills::wanted_consents() const {
   std::map<MemberNumber, std::vector<PartitionKey>> wanted;
   for (const auto& [partition, since] : refilling_) {
     if (!accepted_.contains(partition) || !is_level_with_all(partition, since)) continue;
     for (const MemberNumber peer : peers_.sources(partition))
       if (!is_covered_by_consent({partition, peer}, since)) wanted[peer].push_back(partition);
   }
-  for (auto& [peer, partitions] : wanted) {
-    if (consent_queries_.contains(peer)) continue;
-    const msg::RequestId id = ids_.next();
-    consent_queries_[peer] = {id, now, std::move(partitions)};
-    actions->sends.push_back({peer, msg::OwedList{id}});
-  }
+  return wanted;
 }
 
-std::vector<RepairTask> Refills::on_consents(const msg::OwedTold& answer, RepairActions* actions) {
-  const auto found = std::ranges::find_if(
-      consent_queries_, [&answer](const auto& each) { return each.second.id == answer.id; });
-  if (found == consent_queries_.end()) return {};
-  const MemberNumber peer = found->first;
-  const ConsentQuery query = std::move(found->second);
-  consent_queries_.erase(found);
-  if (answer.answer != Answer::ok) return {};
+Task<std::vector<RepairTask>> Refills::ask_for_consents(MemberNumber peer,
+                                                        std::vector<PartitionKey> partitions) {
+  const Instant asked = calls_.now();
+  const msg::OwedTold answer = co_await calls_.ask(peer, msg::OwedList());
+  if (answer.answer != Answer::ok) co_return {};
   std::vector<RepairTask> tasks;
   const std::set<PartitionKey> accepted(answer.accepted.begin(), answer.accepted.end());
   std::set<PartitionKey> not_whole(answer.incomplete.begin(), answer.incomplete.end());
   not_whole.insert(answer.damaged.begin(), answer.damaged.end());
-  for (const PartitionKey& partition : query.partitions) {
+  for (const PartitionKey& partition : partitions) {
     if (accepted.contains(partition)) {
-      consent_at_[{partition, peer}] = query.asked;
-      tell_if_level(partition, actions);
+      consent_at_[{partition, peer}] = asked;
+      tell_if_level(partition);
     } else if (!not_whole.contains(partition)) {
       // The peer's refill has ended meanwhile. Another exchange shows that it is whole.
       tasks.push_back({partition, peers_.self(), peer});
     }
   }
-  return tasks;
+  co_return tasks;
 }
 
 bool Refills::began_after(const PartitionKey& partition, Instant then) const {
@@ -153,7 +141,7 @@ bool Refills::is_loss_recorded(const PartitionKey& partition, Instant since) {
   return is_recorded;
 }
 
-void Refills::record_losses(Instant now, Duration timeout, RepairActions* actions) {
+void Refills::record_losses() {
   std::set<PartitionKey> partitions;
   std::set<KeyspaceId> keyspaces;
   for (auto& [partition, harmed] : std::exchange(unrecorded_losses_, {})) {
@@ -161,14 +149,9 @@ void Refills::record_losses(Instant now, Duration timeout, RepairActions* action
     partitions.insert(partition);
     keyspaces.merge(harmed);
   }
-  const View& view = peers_.view();
-  if (partitions.empty() || (proposed_over_ == view.epoch() && now - proposed_at_ < timeout))
-    return;
-  proposed_over_ = view.epoch();
-  proposed_at_ = now;
-  actions->proposals.push_back(
-      {ids_.next(), timeout,
-       std::make_shared<const ClusterMap>(with_losses(*view.map, partitions, keyspaces))});
+  if (partitions.empty() || (proposal_ && !proposal_->is_done())) return;
+  proposal_ =
+      calls_.propose(with_losses(*peers_.view().map, partitions, keyspaces), CallOptions().timeout);
 }
 
 bool Refills::is_covered_by_consent(const ReplicaName& copy, Instant since) const {
@@ -206,7 +189,7 @@ bool Refills::has_caught_up(const PartitionKey& partition, Instant since) const 
   return has_source;
 }
 
-void Refills::tell_if_level(const PartitionKey& partition, RepairActions* actions) {
+void Refills::tell_if_level(const PartitionKey& partition) {
   const auto refilling = refilling_.find(partition);
   if (refilling == refilling_.end()) return;
   const Instant since = refilling->second;
@@ -218,13 +201,12 @@ void Refills::tell_if_level(const PartitionKey& partition, RepairActions* action
   if (needs_source && !is_loss_recorded(partition, since)) return;
   msg::OwedPaid level;
   level.life = life_;
-  level.id = ids_.next();
   level.epoch = peers_.view().epoch();
   const PartitionRow* row = peers_.view().map ? peers_.view().map->row(partition) : nullptr;
   const bool only_syncs = !incomplete_.contains(partition) && row != nullptr &&
                           must_sync(*peers_.view().map, partition, peers_.self());
   (!ends ? level.caught_up : only_syncs ? level.synced : level.level).push_back(partition);
-  actions->sends.push_back({peers_.self(), std::move(level)});
+  calls_.send(peers_.self(), std::move(level));
   if (ends) refilling_.erase(refilling);
 }
 

@@ -21,11 +21,11 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
-#include "libkv/model/transfers.h"
-#include "libkv/repair/machines/repair_actions.h"
+#include "libkv/repair/machines/calls.h"
 #include "libkv/repair/machines/sync_proofs.h"
 
 namespace kv {
@@ -33,19 +33,21 @@ namespace kv {
 class Refills {
  public:
   /// All three must outlive it.
-  Refills(const PartitionPeers& peers, const SyncProofs& proofs, RepairRequestIds& ids)
-      : peers_(peers), proofs_(proofs), ids_(ids) {}
+  Refills(const PartitionPeers& peers, const SyncProofs& proofs, Calls& calls)
+      : peers_(peers), proofs_(proofs), calls_(calls) {}
 
   /// Takes the own kv-node's list, and returns the comparisons that are still needed.
-  std::vector<RepairTask> on_listed(const msg::OwedTold& listed, Instant now);
-  void ask_for_consents(Instant now, const Transfers& transfers, Duration timeout,
-                        RepairActions* actions);
-  /// Takes a peer's answer to that, and returns the comparisons that it makes necessary.
-  std::vector<RepairTask> on_consents(const msg::OwedTold& answer, RepairActions* actions);
+  std::vector<RepairTask> on_listed(const msg::OwedTold& listed);
+  /// Returns, for each peer, the refills that lack only that peer's consent.
+  std::map<MemberNumber, std::vector<PartitionKey>> wanted_consents() const;
+  /// Asks the peer's kv-node for its consents, and ends the refills that they cover. Returns the
+  /// comparisons that its answer makes necessary.
+  Task<std::vector<RepairTask>> ask_for_consents(MemberNumber peer,
+                                                 std::vector<PartitionKey> partitions);
   /// Tells the kv-node if the proofs end the partition's refill.
-  void tell_if_level(const PartitionKey& partition, RepairActions* actions);
+  void tell_if_level(const PartitionKey& partition);
   /// Proposes a map with the losses that tell_if_level() has found since the last call.
-  void record_losses(Instant now, Duration timeout, RepairActions* actions);
+  void record_losses();
   /// These partitions begin again with the next list.
   template <typename Predicate>
   void forget_if(const Predicate& matches) {
@@ -58,12 +60,6 @@ class Refills {
   uint64_t life() const { return life_; }  ///< As in msg::OwedTold.
 
  private:
-  struct ConsentQuery {  ///< An OwedList to a peer's kv-node, whose answer lists its consents.
-    msg::RequestId id = 0;
-    Instant asked{};
-    std::vector<PartitionKey> partitions;  ///< These were in sync with all sources by then.
-  };
-
   std::set<MemberNumber> sources_of(const PartitionKey& partition, Instant since) const;
   bool needs_whole_source(const PartitionKey& partition, Instant since) const;
   bool has_whole_sources(const PartitionKey& partition, Instant since) const;
@@ -75,15 +71,13 @@ class Refills {
 
   const PartitionPeers& peers_;
   const SyncProofs& proofs_;
-  RepairRequestIds& ids_;
+  Calls& calls_;
   uint64_t life_ = 0;
   std::map<PartitionKey, Instant> refilling_;  // Since when each has been listed.
   std::map<PartitionKey, Epoch> incomplete_;   // The epoch at which each was first listed.
   std::set<PartitionKey> accepted_;
   std::map<PartitionKey, std::set<KeyspaceId>> unrecorded_losses_;
-  Epoch proposed_over_ = 0;
-  Instant proposed_at_{};
-  std::map<MemberNumber, ConsentQuery> consent_queries_;
+  std::optional<Task<Answer>> proposal_;
   std::map<ReplicaName, Instant> consent_at_;  // When a peer was asked that then had a consent.
 };
 

@@ -1,4 +1,4 @@
-// What the machines of kv-repair ask for: messages to kv-nodes, their own member's among them, and
+// What the tasks of kv-repair ask for: messages to kv-nodes, their own member's among them, and
 // changes of the cluster map.
 #pragma once
 
@@ -33,18 +33,6 @@ struct RepairActions {
     uint32_t bytes = 0;
   };
   std::vector<Expired> to_expire;
-};
-
-/// Hands out the ids of one machine: the service gives each machine its own top 16 bits and routes
-/// answers by them.
-class RepairRequestIds {
- public:
-  explicit RepairRequestIds(uint16_t machine) : next_(static_cast<uint64_t>(machine) << 48) {}
-  msg::RequestId next() { return ++next_; }
-  static uint16_t machine_of(msg::RequestId id) { return static_cast<uint16_t>(id >> 48); }
-
- private:
-  uint64_t next_;
 };
 
 }  // namespace kv

@@ -22,7 +22,7 @@ bool comes_after(const msg::KeyName& a, const msg::KeyName& b) {
 
 struct TableCopy {
   Calls& calls;
-  CopyPace& pace;
+  ExchangePace& pace;
   const TableCopyPlan& plan;
 
   template <typename Request>
@@ -32,11 +32,19 @@ struct TableCopy {
     for (size_t retries = 0;; ++retries) {
       auto told = co_await calls.ask(to, request);
       if (told.answer != Answer::busy || retries == kBusyRetriesMax) {
-        pace.on_slowdown(told.slowdown, calls.now());
+        pace.copies.on_slowdown(told.slowdown, calls.now());
         co_return told;
       }
       co_await calls.sleep(kBusyPause);
     }
+  }
+
+  /// Lets more copies run at once, unless this one is held back by clients or by a slow link.
+  void set_windows() {
+    if (calls.link(plan.source).bytes_per_second != 0) return;
+    for (const MemberNumber member : {plan.target, plan.source})
+      pace.copies.rests() ? pace.of(member).on_answer_beside_clients()
+                          : pace.of(member).on_copy_at_full_speed();
   }
 
   struct Votes {
@@ -86,7 +94,7 @@ struct TableCopy {
 
 }  // namespace
 
-Task<> copy_tables(Calls& calls, CopyPace& pace, TableCopyPlan plan, Moved* moved) {
+Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved) {
   TableCopy copy{calls, pace, plan};
   msg::CopyWrite first;
   first.round = ~Round{0};
@@ -103,9 +111,10 @@ Task<> copy_tables(Calls& calls, CopyPace& pace, TableCopyPlan plan, Moved* move
     msg::CopyRead read;
     read.after = after;
     read.records_max = size.records(plan.records_per_page);
-    read.bytes_max = pace.rests() || size.is_link_slow() ? kSmallPageBytes : kLargePageBytes;
+    read.bytes_max = pace.copies.rests() || size.is_link_slow() ? kSmallPageBytes : kLargePageBytes;
     msg::CopyPage page = co_await copy.ask(plan.source, read);
     if (page.answer != Answer::ok || (page.more && !comes_after(page.end, after))) co_return;
+    copy.set_windows();
     size.on_page(page.count, page.records.size());
     std::ranges::sort(page.hashes);
     TableCopy::Votes votes = co_await copy.count_votes(page, after);
@@ -126,8 +135,8 @@ Task<> copy_tables(Calls& calls, CopyPace& pace, TableCopyPlan plan, Moved* move
     write.unagreed = std::move(votes.unagreed);
     writing = copy.ask(plan.target, std::move(write));
     // Beside clients, reads and writes do not overlap.
-    if ((!has_more || pace.rests()) && (co_await writing).answer != Answer::ok) co_return;
-    if (has_more) co_await calls.sleep(pace.rest_after(calls.now() - began));
+    if ((!has_more || pace.copies.rests()) && (co_await writing).answer != Answer::ok) co_return;
+    if (has_more) co_await calls.sleep(pace.copies.rest_after(calls.now() - began));
   }
 }
 

@@ -29,6 +29,6 @@ struct Moved {
 /// Asks the target where to resume. It then reads page after page, and has each written while it
 /// reads the next. A cp record is written only if a majority of the slots holds it under one
 /// ballot. It adds what it sends to `moved`.
-Task<> copy_tables(Calls& calls, CopyPace& pace, TableCopyPlan plan, Moved* moved);
+Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved);
 
 }  // namespace kv

@@ -115,25 +115,23 @@ class TableCopyTest : public ::testing::Test {
   /// Calls the hook before each write, with its number from 0. If it returns false, the copy breaks
   /// off. Returns the number of records that were sent.
   uint64_t copy(const std::function<bool(int, msg::CopyWrite&)>& before_write = {}) {
-    RepairRequestIds ids(1);
-    CopyPace pace;
-    Calls calls(ids, 5s);
-    RepairActions actions;
-    calls.enter({}, &actions);
+    ExchangePace pace;
+    Calls calls;
+    const RepairActions& actions = calls.actions;
     Moved moved;
     const Task<> task = copy_tables(calls, pace, {kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &moved);
     int writes = 0, reads = 0;
     for (size_t i = 0; !task.is_done(); ++i) {
-      if (i == actions.sends.size()) calls.on_tick(calls.next_wake(), &actions);
+      if (i == actions.sends.size()) calls.run(calls.next_wake());
       RepairMessage message = actions.sends.at(i).message;
       CopyMember& to = members[actions.sends[i].to - 1];
       if (auto* write = std::get_if<msg::CopyWrite>(&message)) {
         if (before_write && !before_write(writes++, *write)) break;
-        calls.on_answer(to.ask(*write), calls.now(), &actions);
+        calls.on_answer(to.ask(*write), calls.now());
       } else {
         msg::CopyPage page = to.ask(std::get<msg::CopyRead>(message));
         if (are_sources_busy && ++reads % 2 == 1) page.answer = Answer::busy;
-        calls.on_answer(page, calls.now(), &actions);
+        calls.on_answer(page, calls.now());
       }
     }
     return moved.records;

@@ -36,9 +36,7 @@ class AntiEntropyWorld {
   MemberNumber slot(size_t i) const { return row().slots[i].owner; }
   MemberNumber fallback() const { return row().fallbacks[0]; }
 
-  AntiEntropy machine(MemberNumber self) const {
-    return AntiEntropy(self, RepairRequestIds(1), AntiEntropy::Settings{}, 1);
-  }
+  Driven<AntiEntropy> machine(MemberNumber self) const { return Driven<AntiEntropy>(self, {}, 1); }
   const View& view() const { return view_; }
   /// The third slot moves to the fallback, which fills it.
   void move_to_fallback() {
@@ -107,16 +105,16 @@ class AntiEntropyWorld {
   }
 
   /// All copies are the same, by their roots: answers all that `*actions` asks.
-  void answer_equal_roots(AntiEntropy* machine, Instant now, RepairActions* actions) const {
+  void answer_equal_roots(Driven<AntiEntropy>* machine, Instant now, RepairActions* actions) const {
     for (const auto& [to, ask] : sent<msg::TreeRoots>(*actions)) {
       msg::TreeRootsTold equal;
       equal.id = ask.id;
       equal.roots = {{partition(), 5, false}};
-      machine->on_roots(equal, now, actions);
+      machine->on_answer(equal, now, actions);
     }
   }
   /// The same by their leaves, also of what is asked in turn. Returns who was asked.
-  static std::vector<MemberNumber> answer_equal_leaves(AntiEntropy* machine, Instant now,
+  static std::vector<MemberNumber> answer_equal_leaves(Driven<AntiEntropy>* machine, Instant now,
                                                        RepairActions* actions) {
     std::vector<MemberNumber> asked;
     for (;;) {
@@ -140,7 +138,7 @@ constexpr uint8_t kWithoutRepair = 0xf & ~(1u << static_cast<int>(DaemonKind::re
 
 TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
   AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   // Returns true once the keys of the differing leaf are asked for.
@@ -154,7 +152,7 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
           msg::TreeRootsTold roots;
           roots.id = ask->id;
           roots.roots = {{world.partition(), hash, false}};
-          machine.on_roots(roots, now, &actions);
+          machine.on_answer(roots, now, &actions);
         } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
           machine.on_answer(told_leaves(*nodes, TreeNodes{{3, hash}}), now, &actions);
         }
@@ -174,7 +172,7 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   // How many nodes are asked for their trees' leaves, once the roots have shown a difference.
   const auto asked = [](const Case& how) {
     AntiEntropyWorld world;
-    AntiEntropy machine = world.machine(world.slot(0));
+    Driven<AntiEntropy> machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     const auto answer_roots = [&] {
@@ -183,7 +181,7 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
         const bool is_other = to == world.slot(1);
         const msg::TreeRoot root = {world.partition(), is_other ? 6u : 5u,
                                     is_other && how.other_refills};
-        machine.on_roots({ask.id, Answer::ok, 1, {root}}, kNow, &actions);
+        machine.on_answer(msg::TreeRootsTold{ask.id, Answer::ok, 1, {root}}, kNow, &actions);
       }
     };
     msg::OwedTold told;
@@ -191,7 +189,7 @@ TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
     answer_roots();
     if (how.own_refills) {
       told.refilling = {world.partition()};
-      machine.on_owed(told, kNow, &actions);
+      machine.on_answer(told, kNow, &actions);
     }
     return AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size();
   };
@@ -204,13 +202,13 @@ TEST(AntiEntropy, AnAdditionalCopyIsFilledFromAllOthers) {
   AntiEntropyWorld world;
   const MemberNumber successor = world.fallback();
   world.add_copy_at_fallback();
-  AntiEntropy machine = world.machine(successor);
+  Driven<AntiEntropy> machine = world.machine(successor);
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   msg::OwedTold told;
   told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
   told.refilling = {world.partition()};
-  machine.on_owed(told, kNow, &actions);
+  machine.on_answer(told, kNow, &actions);
   const auto asked = AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions);
   EXPECT_EQ(std::set(asked.begin(), asked.end()).size(), 4u);
   EXPECT_EQ(AntiEntropyWorld::sent<msg::OwedPaid>(actions).size(), 1u);
@@ -230,14 +228,14 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
     if (how.third_is_dead) world.declare_dead(world.slot(2));
     if (how.n_rises) world.add_copy_at_fallback();
     world.record_loss();
-    AntiEntropy machine = world.machine(world.slot(0));
+    Driven<AntiEntropy> machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
     told.refilling = told.incomplete = {world.partition()};
     if (how.loss_is_accepted) told.accepted = told.refilling;
-    machine.on_owed(told, kNow, &actions);
+    machine.on_answer(told, kNow, &actions);
     for (size_t i = 0; i < AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size() && i < 20; ++i) {
       const auto [to, ask] = AntiEntropyWorld::sent<msg::TreeLeaves>(actions)[i];
       msg::TreeLeavesTold leaves;
@@ -275,13 +273,14 @@ TEST(AntiEntropy, ARefillEndsOnlyWithAWholeSourceOrAnAcceptedLoss) {
 
 TEST(AntiEntropy, ARefillEndsOnlyWhenTheMapHasRecordedASloppyLoss) {
   AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   const Epoch lost_at = world.view().epoch();
   RepairActions actions;
   // The first two slots have lost their data. Returns true if the first one's refill has ended.
   const auto refill = [&](Instant now) {
     bool has_ended = false;
     machine.on_view(world.view(), now, &actions);
+    machine.on_tick(now, &actions);
     while (!actions.sends.empty()) {
       for (const RepairActions::Send& send : std::exchange(actions.sends, {})) {
         has_ended |= std::holds_alternative<msg::OwedPaid>(send.message);
@@ -290,7 +289,7 @@ TEST(AntiEntropy, ARefillEndsOnlyWhenTheMapHasRecordedASloppyLoss) {
           told.id = list->id;
           told.epoch = lost_at;
           told.refilling = told.incomplete = {world.partition()};
-          machine.on_owed(told, now, &actions);
+          machine.on_answer(told, now, &actions);
         } else if (const auto* ask = std::get_if<msg::TreeLeaves>(&send.message)) {
           msg::TreeLeavesTold leaves;
           leaves.id = ask->id;
@@ -315,6 +314,7 @@ class AcceptedLossTest : public ::testing::Test {
   bool ends() {
     for (const Instant end = now_ + 3s; now_ < end; now_ += 1s) {
       machine_.on_view(world_.view(), now_, &actions_);
+      machine_.on_tick(now_, &actions_);
       while (!actions_.sends.empty())
         for (const RepairActions::Send& send : std::exchange(actions_.sends, {})) answer(send);
     }
@@ -327,7 +327,7 @@ class AcceptedLossTest : public ::testing::Test {
       told.id = list->id;
       if (refills) told.refilling = told.incomplete = {world_.partition()};
       if (consents_.contains(send.to)) told.accepted = told.refilling;
-      machine_.on_owed(told, now_, &actions_);
+      machine_.on_answer(told, now_, &actions_);
     } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
       msg::TreeLeavesTold leaves;
       leaves.id = nodes->id;
@@ -339,7 +339,7 @@ class AcceptedLossTest : public ::testing::Test {
   }
 
   AntiEntropyWorld world_;
-  AntiEntropy machine_ = world_.machine(world_.slot(0));
+  Driven<AntiEntropy> machine_ = world_.machine(world_.slot(0));
   std::set<MemberNumber> refilling_ = {world_.slot(0), world_.slot(1), world_.slot(2)};
   std::set<MemberNumber> consents_ = {world_.slot(0), world_.slot(1)};
   RepairActions actions_;
@@ -371,7 +371,7 @@ RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
   record.siblings.emplace_back().value = SharedBytes(std::string(value_bytes, 'v'));
   record.siblings[0].dot = {Actor(self, 1), 1};
   record.context.see(record.siblings[0].dot);
-  AntiEntropy machine = world.machine(self);
+  Driven<AntiEntropy> machine = world.machine(self);
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   size_t next = 0;
@@ -381,7 +381,7 @@ RepairActions exchange_beside(const AntiEntropyWorld& world, msg::OwedTold told,
       const RepairActions::Send send = actions.sends[next];
       if (const auto* list = std::get_if<msg::OwedList>(&send.message)) {
         told.id = list->id;
-        machine.on_owed(told, now, &actions);
+        machine.on_answer(told, now, &actions);
       } else if (const auto* nodes = std::get_if<msg::TreeLeaves>(&send.message)) {
         msg::TreeLeavesTold leaves = told_leaves(*nodes, TreeNodes{{1, send.to}});
         leaves.answer = is_damaged && send.to == self ? Answer::corrupt : Answer::ok;
@@ -455,21 +455,22 @@ TEST(AntiEntropy, ADamagedCopyIsMendedIfAnotherOneHadRoomForItsRecords) {
 TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
   const auto listed_after = [](bool own_refills) -> std::optional<Duration> {
     const AntiEntropyWorld world;
-    AntiEntropy machine = world.machine(world.slot(0));
+    Driven<AntiEntropy> machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
     if (own_refills) told.refilling = {world.partition()};
-    machine.on_owed(told, kNow, &actions);
+    machine.on_answer(told, kNow, &actions);
     for (Instant now = kNow; now < kNow + 5s; now = std::max(machine.next_wake(), now + 1ms)) {
       machine.on_tick(now, &actions);
       while (!actions.sends.empty()) {
         const RepairActions asked = std::exchange(actions, {});
         if (!AntiEntropyWorld::sent<msg::LeafKeys>(asked).empty()) return now - kNow;
         for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked))
-          machine.on_roots({ask.id, Answer::ok, 1, {{world.partition(), to, false}}}, now,
-                           &actions);
+          machine.on_answer(
+              msg::TreeRootsTold{ask.id, Answer::ok, 1, {{world.partition(), to, false}}}, now,
+              &actions);
         for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
           machine.on_answer(told_leaves(ask, TreeNodes{{1, to}}), now, &actions);
         }
@@ -483,7 +484,7 @@ TEST(AntiEntropy, WhereOnlyTheTreesTellOfADifferenceTheyAreLookedAtTwice) {
 
 TEST(AntiEntropy, AFallbackHasTheSlotItOwesComparedWithTheOthers) {
   const AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.fallback());
+  Driven<AntiEntropy> machine = world.machine(world.fallback());
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   const auto asked = AntiEntropyWorld::sent<msg::OwedList>(actions);
@@ -492,7 +493,7 @@ TEST(AntiEntropy, AFallbackHasTheSlotItOwesComparedWithTheOthers) {
   told.id = asked[0].second.id;
   told.owed = {{world.partition(), world.slot(2), 77}};
   actions = {};
-  machine.on_owed(told, kNow, &actions);
+  machine.on_answer(told, kNow, &actions);
   EXPECT_EQ(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).size(), 2u) << "one after the other";
   std::vector<MemberNumber> compared =
       AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions);
@@ -510,7 +511,7 @@ TEST(AntiEntropy, AFallbackHasTheSlotItOwesComparedWithTheOthers) {
 // The leaves were told before the debt was incurred anew, so they say nothing about it.
 TEST(AntiEntropy, AnExchangePaysNoDebtThatIsNewerThanItsBegin) {
   const AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   const auto list_debt = [&](uint64_t mark, Instant now) {
@@ -520,7 +521,7 @@ TEST(AntiEntropy, AnExchangePaysNoDebtThatIsNewerThanItsBegin) {
     told.id = asked[0].second.id;
     told.owed = {{world.partition(), world.slot(1), mark}};
     actions = {};
-    machine.on_owed(told, now, &actions);
+    machine.on_answer(told, now, &actions);
   };
   list_debt(77, kNow);
   RepairActions exchange = std::exchange(actions, {});
@@ -593,7 +594,7 @@ Duration rest_among(MemberNumber fillers) {
     row.slots[i - 1u].successor = map.members.back().number;
     row.slots[i - 1u].stage = SlotStage::write_both;
   }
-  AntiEntropy machine = world.machine(row.slots[2].successor);
+  Driven<AntiEntropy> machine = world.machine(row.slots[2].successor);
   const View view = {std::make_shared<const ClusterMap>(std::move(map)), world.view().liveness};
   RepairActions actions;
   Instant now = kNow;
@@ -604,7 +605,7 @@ Duration rest_among(MemberNumber fillers) {
       msg::OwedTold told;
       told.id = ask.id;
       told.refilling = {world.partition()};
-      machine.on_owed(told, now, &actions);
+      machine.on_answer(told, now, &actions);
     }
     for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(asked)) {
       msg::TreeLeavesTold told;
@@ -638,7 +639,7 @@ TEST(AntiEntropy, MembersThatFillCopiesAtOnceRestLonger) {
 TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
   const AntiEntropyWorld world;
   const MemberNumber self = world.slot(0);
-  AntiEntropy machine = world.machine(self);
+  Driven<AntiEntropy> machine = world.machine(self);
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   const auto owed = AntiEntropyWorld::sent<msg::OwedList>(actions);
@@ -649,7 +650,7 @@ TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
   told.id = owed[0].second.id;
   told.refilling = {world.partition()};
   RepairActions asked = std::exchange(actions, {});
-  machine.on_owed(told, kNow, &actions);
+  machine.on_answer(told, kNow, &actions);
   for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeLeaves>(actions)) {
     msg::TreeLeavesTold refused;
     refused.id = ask.id;
@@ -665,7 +666,7 @@ TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
   ASSERT_EQ(again.size(), 1u);
   told.id = again[0].second.id;
   actions = {};
-  machine.on_owed(told, kNow + 1s, &actions);
+  machine.on_answer(told, kNow + 1s, &actions);
   const auto paid = AntiEntropyWorld::sent<msg::OwedPaid>(actions);
   ASSERT_EQ(paid.size(), 1u);
   EXPECT_EQ(paid[0].second.level, std::vector<PartitionKey>{world.partition()});
@@ -674,7 +675,7 @@ TEST(AntiEntropy, ARefillEndsByComparisonsOfRootsAlone) {
 // As with an exchange's leaves: the roots were told before.
 TEST(AntiEntropy, AComparisonOfRootsPaysNoDebtThatIsNewerThanItsBegin) {
   const AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions begun;
   machine.on_view(world.view(), kNow, &begun);
   RepairActions actions;
@@ -683,7 +684,7 @@ TEST(AntiEntropy, AComparisonOfRootsPaysNoDebtThatIsNewerThanItsBegin) {
     told.id = AntiEntropyWorld::sent<msg::OwedList>(asked).at(0).second.id;
     told.owed = {{world.partition(), world.slot(1), 77}};
     actions = {};
-    machine.on_owed(told, now, &actions);
+    machine.on_answer(told, now, &actions);
   };
   list_debt(begun, kNow + 500ms);
   world.answer_equal_roots(&machine, kNow + 900ms, &begun);
@@ -695,7 +696,7 @@ TEST(AntiEntropy, AComparisonOfRootsPaysNoDebtThatIsNewerThanItsBegin) {
 
 TEST(AntiEntropy, WhatIsNeverAnsweredIsAskedAgain) {
   const AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions lost;
   machine.on_view(world.view(), kNow, &lost);
   RepairActions actions;
@@ -707,7 +708,7 @@ TEST(AntiEntropy, WhatIsNeverAnsweredIsAskedAgain) {
 TEST(AntiEntropy, OneThatIsDownIsLeftAloneAndComparedAtOnceWhenItReturns) {
   AntiEntropyWorld world;
   const MemberNumber peer = world.slot(1);
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   msg::OwedTold told;
@@ -717,7 +718,7 @@ TEST(AntiEntropy, OneThatIsDownIsLeftAloneAndComparedAtOnceWhenItReturns) {
   world.set_up(peer, false);
   actions = {};
   machine.on_view(world.view(), kNow + 100ms, &actions);
-  machine.on_owed(told, kNow + 100ms, &actions);
+  machine.on_answer(told, kNow + 100ms, &actions);
   EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty());
   EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeRoots>(actions).empty());
   world.set_up(peer, true);
@@ -733,7 +734,7 @@ TEST(AntiEntropy, ASuccessorFillsFromItsSlotsOwnerAlone) {
   const MemberNumber successor = world.fallback();
   const MemberNumber owner = world.slot(2);
   world.move_to_fallback();
-  AntiEntropy machine = world.machine(successor);
+  Driven<AntiEntropy> machine = world.machine(successor);
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   EXPECT_TRUE(AntiEntropyWorld::sent<msg::TreeRoots>(actions).empty());
@@ -744,7 +745,7 @@ TEST(AntiEntropy, ASuccessorFillsFromItsSlotsOwnerAlone) {
     told.id = asked[0].second.id;
     told.refilling = {world.partition()};
     actions = {};
-    machine.on_owed(told, now, &actions);
+    machine.on_answer(told, now, &actions);
   };
   const auto answer = [&](bool owner_refills, Instant now) {
     const auto asked = AntiEntropyWorld::sent<msg::TreeLeaves>(actions);
@@ -774,7 +775,7 @@ TEST(AntiEntropy, NobodyComparesWithACopyThatIsBeingFilled) {
   AntiEntropyWorld world;
   const MemberNumber successor = world.fallback();
   world.move_to_fallback();
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   for (const auto& [to, roots] : AntiEntropyWorld::sent<msg::TreeRoots>(actions))
@@ -786,14 +787,14 @@ TEST(AntiEntropy, NobodyComparesWithACopyThatIsBeingFilled) {
 RepairActions salvage_with(const AntiEntropyWorld& world, msg::OwedTold told,
                            std::map<MemberNumber, std::vector<msg::Gap>> gaps,
                            std::vector<PartitionKey>* beyond_repair = nullptr) {
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   RepairActions actions;
   machine.on_view(world.view(), kNow, &actions);
   for (Instant now = kNow; now < kNow + 4s; now += 1s) {
     machine.on_tick(now, &actions);
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).back().second.id;
     size_t next = actions.sends.size();
-    machine.on_owed(told, now, &actions);
+    machine.on_answer(told, now, &actions);
     for (; next < actions.sends.size(); ++next) {
       const RepairActions::Send send = actions.sends[next];
       const std::vector<msg::Gap>& own = gaps[send.to];
@@ -869,13 +870,13 @@ TEST(AntiEntropy, ACopyRefillsFromItsOwnDataCentreFirst) {
     AntiEntropyWorld world;
     world.set_dc(world.slot(far), "far");
     const MemberNumber self = world.slot(0);
-    AntiEntropy machine = world.machine(self);
+    Driven<AntiEntropy> machine = world.machine(self);
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
     told.refilling = {world.partition()};
-    machine.on_owed(told, kNow, &actions);
+    machine.on_answer(told, kNow, &actions);
     EXPECT_EQ(AntiEntropyWorld::answer_equal_leaves(&machine, kNow, &actions),
               (std::vector<MemberNumber>{self, world.slot(3 - far), self, world.slot(far)}));
   }
@@ -888,13 +889,13 @@ TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
     AntiEntropyWorld world;
     world.set_dc(world.slot(1), "far");
     if (is_suspected) world.suspect(world.slot(2));
-    AntiEntropy machine = world.machine(world.slot(0));
+    Driven<AntiEntropy> machine = world.machine(world.slot(0));
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
     told.refilling = {world.partition()};
-    machine.on_owed(told, kNow, &actions);
+    machine.on_answer(told, kNow, &actions);
     const auto far_is_asked = [&] {
       return std::ranges::any_of(AntiEntropyWorld::sent<msg::TreeLeaves>(actions),
                                  [&](const auto& sent) { return sent.first == world.slot(1); });
@@ -913,14 +914,15 @@ TEST(AntiEntropy, AFarSourceWaitsAMomentForANearOneThatIsSuspectedOrRefuses) {
 
 /// Has the machine of slot 0 compare its roots. Only the root of slot 1 differs from its own, and
 /// `refilling` says by its roots that it refills. Returns true if an exchange begins.
-bool exchanges_at(Instant now, AntiEntropy* machine, const AntiEntropyWorld& world,
+bool exchanges_at(Instant now, Driven<AntiEntropy>* machine, const AntiEntropyWorld& world,
                   MemberNumber refilling) {
-  RepairActions asked, actions;
-  machine->on_view(world.view(), now, &asked);
-  machine->compare_now(now, &asked);
-  for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(asked)) {
+  RepairActions actions;
+  machine->on_view(world.view(), now, &actions);
+  machine->compare_now(now, &actions);
+  for (size_t i = 0; i < AntiEntropyWorld::sent<msg::TreeRoots>(actions).size(); ++i) {
+    const auto [to, ask] = AntiEntropyWorld::sent<msg::TreeRoots>(actions)[i];
     const msg::TreeRoot root = {world.partition(), to == world.slot(1) ? 6u : 5u, to == refilling};
-    machine->on_roots({ask.id, Answer::ok, 1, {root}}, now, &actions);
+    machine->on_answer(msg::TreeRootsTold{ask.id, Answer::ok, 1, {root}}, now, &actions);
   }
   return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty();
 }
@@ -928,7 +930,7 @@ bool exchanges_at(Instant now, AntiEntropy* machine, const AntiEntropyWorld& wor
 /// The same with a new machine, which compares at once and again `later`.
 bool exchanges_after_roots(const AntiEntropyWorld& world, MemberNumber refilling,
                            Duration later = {}) {
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   return exchanges_at(kNow, &machine, world, refilling) ||
          exchanges_at(kNow + later, &machine, world, refilling);
 }
@@ -968,12 +970,12 @@ class SuspectedVoterTest : public testing::Test {
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions_).at(0).second.id;
     told.refilling = {world_.partition()};
-    machine_.on_owed(told, now, &actions_);
+    machine_.on_answer(told, now, &actions_);
   }
   bool has_begun() const { return !AntiEntropyWorld::sent<msg::TreeLeaves>(actions_).empty(); }
 
   AntiEntropyWorld world_;
-  AntiEntropy machine_ = world_.machine(world_.slot(0));
+  Driven<AntiEntropy> machine_ = world_.machine(world_.slot(0));
   RepairActions actions_;
 };
 
@@ -1024,13 +1026,13 @@ TEST(AntiEntropy, ASuccessorWaitsOnlyForVotersThatItNeeds) {
     world.move_to_fallback();
     world.suspect(world.slot(0));
     if (are_two_suspected) world.suspect(world.slot(1));
-    AntiEntropy machine = world.machine(self);
+    Driven<AntiEntropy> machine = world.machine(self);
     RepairActions actions;
     machine.on_view(world.view(), kNow, &actions);
     msg::OwedTold told;
     told.id = AntiEntropyWorld::sent<msg::OwedList>(actions).at(0).second.id;
     told.refilling = {world.partition()};
-    machine.on_owed(told, kNow, &actions);
+    machine.on_answer(told, kNow, &actions);
     EXPECT_EQ(AntiEntropyWorld::sent<msg::TreeLeaves>(actions).empty(), are_two_suspected);
   }
 }
@@ -1048,7 +1050,7 @@ TEST(AntiEntropy, ACopyWithoutItsOwnRepairIsRefilledByTheNearestMember) {
 
 TEST(AntiEntropy, ARepairThatKeepsCrashingIsAwaitedOnce) {
   AntiEntropyWorld world;
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   for (const Duration later : {0s, 1s, 2s, 3s}) {
     world.set_daemons(world.slot(1), 0xf);
     EXPECT_FALSE(exchanges_at(kNow + later, &machine, world, world.slot(1)));
@@ -1060,7 +1062,7 @@ TEST(AntiEntropy, ARepairThatKeepsCrashingIsAwaitedOnce) {
 TEST(AntiEntropy, EachRefillWaitsForItsOwnRepair) {
   AntiEntropyWorld world;
   world.set_daemons(world.slot(1), kWithoutRepair);
-  AntiEntropy machine = world.machine(world.slot(0));
+  Driven<AntiEntropy> machine = world.machine(world.slot(0));
   EXPECT_FALSE(exchanges_at(kNow, &machine, world, world.slot(1)));
   RepairActions actions;
   machine.compare_now(kNow + 1s, &actions);

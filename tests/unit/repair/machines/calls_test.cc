@@ -7,7 +7,7 @@ namespace {
 
 class CallsTest : public ::testing::Test {
  protected:
-  CallsTest() { calls_.enter(at(0s), &actions_); }
+  CallsTest() { calls_.set_now(at(0s)); }
 
   static Instant at(Duration time) { return Instant(1h + time); }
   Task<std::pair<Answer, Answer>> ask_both() {
@@ -18,14 +18,12 @@ class CallsTest : public ::testing::Test {
   template <typename Told = msg::Fetched>
   bool answer(size_t request, Answer how) {
     Told told;
-    told.id = std::get<msg::Fetch>(actions_.sends.at(request).message).id;
+    told.id = std::get<msg::Fetch>(calls_.actions.sends.at(request).message).id;
     told.answer = how;
-    return calls_.on_answer(told, at(1s), &actions_).has_value();
+    return calls_.on_answer(told, at(1s));
   }
 
-  RepairRequestIds ids_{1};
-  RepairActions actions_;
-  Calls calls_{ids_, 5s};
+  Calls calls_;
 };
 
 TEST_F(CallsTest, AnswersMayComeInAnyOrderAndCountOnce) {
@@ -44,18 +42,27 @@ TEST_F(CallsTest, OnlyItsOwnBusyLinkExtendsACall) {
   auto task = ask_both();
   calls_.on_transfers({{{2, {.busy_until = at(20s)}}}});
   calls_.on_transfers({});
-  calls_.on_tick(at(5s), &actions_);
+  calls_.run(at(5s));
   EXPECT_EQ(calls_.next_wake(), at(25s));
   EXPECT_TRUE(answer(1, Answer::ok));
   ASSERT_TRUE(task.is_done());
   EXPECT_EQ(task.take(), std::pair(Calls::kNoAnswer, Answer::ok));
 }
 
+TEST_F(CallsTest, ASignalEndsACallWithoutItsAnswer) {
+  Signal cancel;
+  Task<msg::Fetched> call = calls_.ask(1, msg::Fetch(), {.cancel = &cancel});
+  cancel.notify();
+  calls_.run_woken(at(0s));
+  ASSERT_TRUE(call.is_done());
+  EXPECT_EQ(call.take().answer, Calls::kNoAnswer);
+  EXPECT_FALSE(answer(0, Answer::ok));
+}
+
 TEST_F(CallsTest, ACancelledTaskLeavesNothingBehind) {
   {
     const auto task = ask_both();
-    const Task<> sleeper = calls_.sleep(1s);
-    EXPECT_EQ(calls_.next_wake(), at(1s));
+    EXPECT_EQ(calls_.next_wake(), at(5s));
   }
   EXPECT_EQ(calls_.next_wake(), Instant::max());
   EXPECT_FALSE(answer(0, Answer::ok));

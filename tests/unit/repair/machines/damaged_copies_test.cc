@@ -56,10 +56,10 @@ TEST_F(DamagedCopiesTest, BlocksThatNoOtherCopyCanReplaceStay) {
 
 TEST_F(DamagedCopiesTest, ARequestIsRepeatedAtOnceOnlyIfTheNodeWasBusy) {
   salvage({}, {});
-  copies_.note_asked(partition_, 7, now_);
-  copies_.note_busy(8, now_);
+  copies_.note_asked(partition_, now_);
+  copies_.note_busy({9, 9}, now_);
   EXPECT_FALSE(may_mend());
-  copies_.note_busy(7, now_);
+  copies_.note_busy(partition_, now_);
   EXPECT_TRUE(may_mend());
 }
 

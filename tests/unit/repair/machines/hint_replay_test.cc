@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/kit/small_ring.h"
+#include "tests/unit/repair/machines/driven.h"
 
 namespace kv {
 namespace {
@@ -15,7 +16,7 @@ constexpr Instant kStart{std::chrono::seconds(100)};
 /// Member 4 holds hints for the slots 1, 2 and 3 of keyspace 7.
 class HintReplayTest : public ::testing::Test {
  protected:
-  HintReplayTest() : ring_(4, 3, 2, 2), replay_(4, RepairRequestIds(1), {}) { look(); }
+  HintReplayTest() : ring_(4, 3, 2, 2), replay_(4) { look(); }
 
   void look() {
     ring_.view.map = std::make_shared<const ClusterMap>(ring_.map);
@@ -57,17 +58,17 @@ class HintReplayTest : public ::testing::Test {
     EXPECT_EQ(list->first, 4);
     const msg::HintsListed listed{list->second.id, Answer::ok, std::move(hints), more,
                                   version,         clients};
-    act([&](RepairActions* actions) { replay_.on_hints(listed, now_, actions); });
+    act([&](RepairActions* actions) { replay_.on_answer(listed, now_, actions); });
   }
   void answer_merge(const msg::Merge& merge, Answer answer) {
     msg::Merged merged;
     merged.id = merge.id;
     merged.answer = answer;
-    act([&](RepairActions* actions) { replay_.on_merged(merged, now_, actions); });
+    act([&](RepairActions* actions) { replay_.on_answer(merged, now_, actions); });
   }
 
   SmallRing ring_;
-  HintReplay replay_;
+  Driven<HintReplay> replay_;
   Instant now_ = kStart;
   std::vector<RepairActions::Send> sent_;
 };
@@ -331,7 +332,7 @@ TEST_F(HintReplayTest, ARoundThatFailedOnTheWayIsNotTakenForVain) {
   const auto second = take<msg::HintList>();
   ASSERT_TRUE(second);
   const msg::HintsListed failed{second->second.id, Answer::busy, {}, false, 7};
-  act([&](RepairActions* actions) { replay_.on_hints(failed, now_, actions); });
+  act([&](RepairActions* actions) { replay_.on_answer(failed, now_, actions); });
   tick(500ms);
   answer_list({hint("k", {2})}, true, 7);
   EXPECT_TRUE(take<msg::HintList>());
@@ -347,6 +348,27 @@ TEST_F(HintReplayTest, ARoundIsVainThoughOneBeforeItWasNot) {
   tick(500ms);
   answer_list({hint("k", {2})}, true, 7);
   EXPECT_FALSE(take<msg::HintList>());
+}
+
+TEST_F(HintReplayTest, AnOwnerThatReturnsDuringAPassGetsTheHintsThatItHasSkipped) {
+  ring_.set_up(2, false);
+  look();
+  answer_list({hint("k", {2})}, true, 7);
+  ring_.set_up(2, true);
+  look();
+  answer_list({}, false, 7);
+  tick(500ms);
+  answer_list({hint("k", {2})}, true, 7);
+  EXPECT_TRUE(take<msg::Merge>());
+}
+
+TEST_F(HintReplayTest, AnOwnerThatKeepsAnsweringLetsNoHintTimeOut) {
+  answer_list({hint("a", {2}), hint("b", {2}), hint("c", {2})});
+  while (const auto merge = take<msg::Merge>()) {
+    tick(4s);
+    answer_merge(merge->second, Answer::ok);
+  }
+  EXPECT_EQ(replay_.counters().struck, 3U);
 }
 
 TEST_F(HintReplayTest, WhatWasReadInVainIsSentWhenItsOwnerReturns) {

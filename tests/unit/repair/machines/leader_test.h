@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/protocol/first_map.h"
-#include "libkv/repair/machines/repair_actions.h"
+#include "tests/unit/repair/machines/driven.h"
 
 namespace kv {
 
@@ -55,7 +55,7 @@ class LeaderTest : public ::testing::Test {
   ClusterMap map_;
   std::map<MemberNumber, MemberLiveness> up_;
   Instant now_{10s};
-  Machine machine_{1, RepairRequestIds(3), typename Machine::Settings{}};
+  Driven<Machine> machine_{1};
   std::vector<std::string> reasons_;  ///< Of the maps that were proposed.
 
  private:

@@ -21,11 +21,12 @@ class MoverTest : public LeaderTest<Mover> {
     told.filling = filling_[asked.to];
     told.silent = silent_[asked.to];
     told.returning = returning_[asked.to];
-    machine_.on_status(told, now_, actions);
+    machine_.on_answer(told, now_, actions);
   }
-  void take(const msg::Propose& propose, RepairActions*) override {
+  void take(const msg::Propose& propose, RepairActions* actions) override {
     proposed_ = *propose.map;
-    machine_.on_proposed({propose.id, Answer::ok, propose.map->epoch, ""}, now_);
+    machine_.on_answer(msg::Proposed{propose.id, Answer::ok, propose.map->epoch, ""}, now_,
+                       actions);
   }
 
   std::map<MemberNumber, std::vector<PartitionKey>> filling_;
@@ -179,7 +180,7 @@ TEST_F(MoverTest, MovesForAChangeThatIsUndoneAreTurnedBackAtOnce) {
 }
 
 TEST_F(MoverTest, OnlyTheFirstThatRunsLeads) {
-  Mover second(2, RepairRequestIds(3), Mover::Settings{});
+  Driven<Mover> second(2);
   View view{std::make_shared<const ClusterMap>(map_), up_};
   RepairActions actions;
   second.on_view(view, now_, &actions);

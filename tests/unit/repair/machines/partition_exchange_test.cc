@@ -68,7 +68,7 @@ class TwoCopies {
   }
   void tick(Duration later) {
     start();
-    exchange_.calls.on_tick(now + later, &actions_);
+    exchange_.on_tick(now + later, &actions_);
   }
 
   Instant now{};

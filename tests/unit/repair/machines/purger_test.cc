@@ -42,7 +42,7 @@ class PurgerTest : public LeaderTest<Purger> {
       Transfers transfers;
       for (const MemberNumber member : members)
         transfers.links[member].timeouts = random.below(100) < percent ? 1 : 0;
-      machine_.on_transfers(transfers, now_);
+      machine_.on_transfers(transfers);
       pass(100ms);
     }
   }
@@ -55,9 +55,11 @@ class PurgerTest : public LeaderTest<Purger> {
   }
   void take(const msg::Propose& propose, RepairActions* actions) override {
     if (refuses_cp_ && propose.map->row(kPartition)->ap_floor)
-      return machine_.on_proposed({propose.id, Answer::invalid, map_.epoch, ""}, now_);
+      return machine_.on_answer(msg::Proposed{propose.id, Answer::invalid, map_.epoch, ""}, now_,
+                                actions);
     map_ = *propose.map;
-    machine_.on_proposed({propose.id, Answer::ok, propose.map->epoch, ""}, now_);
+    machine_.on_answer(msg::Proposed{propose.id, Answer::ok, propose.map->epoch, ""}, now_,
+                       actions);
     machine_.on_view(view(), now_, actions);
   }
 
@@ -77,7 +79,7 @@ class PurgerTest : public LeaderTest<Purger> {
     const PartitionRow& row = *map_.row(kPartition);
     if (row.round > row.floor_for(RecordKind::causal) && old_gossip_ != member)
       told.begun.push_back(kPartition);
-    machine_.on_status(told, now_, actions);
+    machine_.on_answer(told, now_, actions);
   }
   void tell(MemberNumber member, const msg::DeadKeys& ask, RepairActions* actions) {
     msg::LeafKeysTold told;
@@ -98,7 +100,7 @@ class PurgerTest : public LeaderTest<Purger> {
       ++map_.epoch;
       machine_.on_view(view(), now_, actions);
     }
-    machine_.on_keys(told, now_, actions);
+    machine_.on_answer(told, now_, actions);
   }
   void tell(MemberNumber member, const msg::Purge& ask, RepairActions* actions) {
     const PartitionRow& row = *map_.row(kPartition);
@@ -110,7 +112,7 @@ class PurgerTest : public LeaderTest<Purger> {
     }
     if (member == silent_at_drops_) return;
     now_ += drop_time_;
-    machine_.on_done({ask.id, Answer::ok, map_.epoch, ""}, now_, actions);
+    machine_.on_answer(msg::Done{ask.id, Answer::ok, map_.epoch, ""}, now_, actions);
   }
 
   std::vector<MemberNumber> slots_;
@@ -280,7 +282,7 @@ TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
 
 TEST_F(PurgerTest, OnlyTheFirstKvRepairThatRunsLeads) {
   for (const MemberNumber slot : slots_) dead_[slot] = {key("a")};
-  Purger second{2, RepairRequestIds(3), Purger::Settings{}};
+  Driven<Purger> second(2);
   View view{std::make_shared<const ClusterMap>(map_), up_};
   RepairActions actions;
   second.on_view(view, now_, &actions);
@@ -447,7 +449,7 @@ TEST_F(PurgerTest, AnAdminsPurgeEndsAnApFloorEvenIfNothingIsDead) {
   dead_.clear();
   up_[fallback] = {Liveness::alive, 0xf};
   look();
-  machine_.purge_now(now_);
+  machine_.purge_now();
   for (int i = 0; i < 100 && machine_.asked_left() > 0; ++i) pass(100ms);
   EXPECT_FALSE(map_.row(kPartition)->ap_floor);
 }
@@ -486,7 +488,7 @@ TEST_F(PurgerTest, AnAdminsPurgeTakesEvenAFewRecordsAndEnds) {
   look();
   pass(10s);
   EXPECT_TRUE(dropped_.empty());
-  machine_.purge_now(now_);
+  machine_.purge_now();
   const Instant began = now_;
   for (int i = 0; i < 100 && machine_.asked_left() > 0; ++i) pass(100ms);
   EXPECT_EQ(machine_.asked_left(), 0U);
@@ -499,14 +501,26 @@ TEST_F(PurgerTest, AnAdminsPurgeGoesOnWithoutAMemberThatDiesDuringIt) {
   look();
   kill_keys_of_both_kinds();
   silent_ = slots_[2];
-  machine_.purge_now(now_);
+  machine_.purge_now();
   pass(100ms);
   ASSERT_TRUE(stripped_.empty()) << "it waits for the member's status";
   stop_node(silent_);
-  machine_.on_view(view(), now_, nullptr);
+  look();
   pass(100ms);
   EXPECT_FALSE(stripped_[slots_[0]].empty());
   EXPECT_GT(machine_.asked_left(), 0U);
+}
+
+TEST_F(PurgerTest, AnAdminsPurgeEndsIfTheMapCannotBeChanged) {
+  kill_keys_of_both_kinds();
+  stop_node(map_.row(kPartition)->fallbacks.at(0));
+  refuses_cp_ = true;
+  look();
+  machine_.purge_now();
+  for (int i = 0; i < 20 && machine_.asked_left() > 0; ++i) pass(100ms);
+  EXPECT_EQ(machine_.asked_left(), 0U);
+  EXPECT_TRUE(machine_.asked_obstacles().contains({PurgeObstacle::Kind::voters}));
+  EXPECT_TRUE(dropped_.empty());
 }
 
 TEST_F(PurgerTest, ALargeClusterHasALeaderForEachShareOfThePartitions) {

@@ -4,20 +4,18 @@
 #include <optional>
 
 #include "libkv/repair/machines/partition_exchange.h"
+#include "tests/unit/repair/machines/driven.h"
 
 namespace kv {
 
-class RunningExchange {
+class RunningExchange : public DrivenCalls {
  public:
   enum class State : uint8_t { equal, in_doubt, salvaged, failed, running };
 
   void start(RepairActions* actions, Instant now = {}) {
-    calls.enter(now, actions);
+    calls.set_now(now);
     task_ = exchange_partition(calls, pace_, plan);
-  }
-  template <typename Told>
-  void on_answer(Told told, Instant now, RepairActions* actions) {
-    calls.on_answer(std::move(told), now, actions);
+    take_actions(actions);
   }
   /// REQUIRES: it has ended.
   const ExchangeResult& result() {
@@ -28,11 +26,9 @@ class RunningExchange {
   }
 
   ExchangePlan plan{{1, 0}, 1, 2, 5};
-  RepairRequestIds ids{1};
-  Calls calls{ids, 5s};
 
  private:
-  CopyPace pace_;
+  ExchangePace pace_;
   std::optional<Task<ExchangeResult>> task_;
   std::optional<ExchangeResult> result_;
 };
