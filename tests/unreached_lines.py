@@ -5,6 +5,11 @@ usage: tests/unreached_lines.py BUILD REPORT
 
 It writes each such line to REPORT as FILE:LINE: TEXT, and prints a summary for each folder.
 `scripts/test --only coverage` builds BUILD, runs the randomised stages, and then calls this.
+Unit tests do not count, because a scripted test finds only the faults that its author has thought of.
+
+Most unreached lines are reports, refusals of invalid requests, and parts that the simulator does not run.
+To look for those that need a rare coincidence, run BUILD/tests/sim/kv_sim with more seeds or with --only
+FAULT,…, and then this.
 """
 import json
 import subprocess

@@ -1,7 +1,8 @@
 // Administration at a coordinator: answers verbs about the cluster from its view, asks the daemons
 // of its own member (and, for `explain`, every replica of a key) and puts their answers together,
 // and makes map changes that administrators ask for. The table of verbs in admin_desk.cc gives each
-// verb its role and its handler; kv-protocol(7) has their arguments and results.
+// verb its role and its handler; kv-protocol(7) and admin_messages.h have their arguments and
+// results.
 //
 // Not thread-safe. Every question has a deadline: who has not answered by then is named.
 #pragma once

@@ -3,7 +3,8 @@
 //
 //   outline := size (8 bytes) | hash (16 bytes)
 //
-// Outlined records merge as whole ones do. On the wire: never change. Pure.
+// These are three little-endian words, with the high half of the hash first. Outlined records merge
+// as whole ones do. On the wire: never change. Pure.
 #pragma once
 
 #include <cstdint>

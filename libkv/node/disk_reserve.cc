@@ -11,6 +11,7 @@ namespace kv {
 
 namespace {
 
+/// A reserved segment serves one start, or about a thousand deletes.
 constexpr uint64_t kReservedSegmentBytes = 256u << 10;
 
 /// True if an earlier run has left the file.

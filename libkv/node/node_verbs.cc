@@ -16,7 +16,7 @@ namespace {
 /// Ids of requests that the service makes of its own replica: no peer's id has this bit.
 constexpr msg::RequestId kOwnRequest = uint64_t{1} << 63;
 
-/// The names of the background work that runs or is due, as in kv-protocol(7).
+/// The names of the background work that runs or is due.
 Report pending_work(const EngineStats& engine, const Replica& replica) {
   const std::pair<const char*, bool> kinds[] = {
       {"flush", engine.flush_pending},       {"compaction", engine.compaction_pending},

@@ -1,4 +1,4 @@
-// Lookup in a daemon's table of admin verbs (msg::Ask; kv-protocol(7), ADMINISTRATION). Pure.
+// Lookup in a daemon's table of admin verbs (protocol/messages/admin_messages.h). Pure.
 //
 // Clients ask coordinators, so the table in coordinator/admin_desk.cc has every verb that a client
 // can use, with its role and its handler. The other daemons take requests only from members, and

@@ -1,9 +1,15 @@
 #!/usr/bin/python3
 """Counts what a request costs each kind of process, and compares that with budgets.txt. Prints TAP.
 
-Four members and their clients run under callgrind, over TCP with keys and routing. A count is the sum for all
-processes of a kind, divided by the requests. It fails if it is a tenth above its budget. docs/testing.md has
-the method.
+Four members and their clients run under callgrind, over TCP with keys and routing. A count is the sum for
+all processes of a kind, divided by the requests. It fails if it is a tenth above its budget. It also fails
+below half of its budget, because then either the counting is broken or the budget is too high to catch a
+regression.
+
+The client waits for each batch before it sends the next, and its clock is paused meanwhile. kv-repair is
+paused. Handshakes, and calls that wait or read the clock, are left out, and the idle rate of each process
+is subtracted. A probe or a hedged read adds to some rounds, so a count passes if one of its rounds is
+within the budget.
 """
 
 import argparse
@@ -321,7 +327,8 @@ def write_budgets(cluster):
     lines = [line for line in BUDGETS.read_text().splitlines() if line.startswith("#")] + [toolchain()]
     for case in CASES:
         *_, rounds = count_rounds(cluster, case, ROUNDS_FOR_BUDGETS)
-        # Background work may spoil several rounds.
+        # The subtracted idle work makes some rounds too low, so the second highest counts. Background work
+        # may spoil several rounds, so that count may exceed the second lowest by only 5 %.
         counts = {key: min(each[-2], 1.05 * each[1]) for key, each in rounds.items()}
         # A batch has a whole number of frames. Slightly fewer mean that too much idle work was subtracted.
         size = BATCH if BATCH in case[-2:-1] else 1

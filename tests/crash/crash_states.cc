@@ -1,5 +1,9 @@
 // crash_states [--states N] [--per-run N] [--seed S] [--engine lsm|memory] [--meta traced|sqlite]
 //
+// With `--per-run 4`, it checks fewer states of more runs, and so more table ingests, full disks
+// and snapshots. A million states take about ten minutes of one core: `--states 500000`,
+// `--states 400000 --meta sqlite`, and `--states 100000 --engine memory`.
+//
 // Runs an engine on a recording disk (recorded_run.h), then puts it into the states that a power
 // loss could have left — after each prefix of the disk's operations, with what was not synced
 // dropped, kept, torn or partly kept, and names lost or kept — and checks each:

@@ -1,5 +1,6 @@
 // Lowers the thresholds of libkv/base/thresholds.h as a seed decides, so that small runs cross
-// them.
+// them. A quarter of the seeds keep the values of production, and a few worlds of the simulator
+// always keep those on which their checks depend.
 #pragma once
 
 #include <array>

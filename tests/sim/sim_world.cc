@@ -613,7 +613,8 @@ SimWorld hinted_dumps() {
   return world;
 }
 
-/// A host or a data centre goes dark. The others' coordinators may wait for it only at first.
+/// A host or a data centre goes dark. The others' coordinators may wait for it only at first
+/// (wait_judge.h).
 SimWorld dark() {
   SimWorld world{.name = "dark"};
   world.faults = "stall";
@@ -640,6 +641,7 @@ SimWorld centres() {
   return world;
 }
 
+/// Service must be normal soon after a burst or a pause (overload_trial.h).
 SimWorld overload() {
   SimWorld world{.name = "overload"};
   world.faults = "duplication";
@@ -702,6 +704,7 @@ SimWorld backups() {
 }
 
 /// Data centres are added and retired, and N rises and falls, beside crashes, splits and purges.
+/// Quorums must overlap at every stage.
 SimWorld relocations() {
   SimWorld world{.name = "relocations"};
   world.faults =
@@ -967,6 +970,7 @@ SimWorld late_puts() {
   return world;
 }
 
+/// A member that half works may cost no more than one that is down (impairment_trial.h).
 SimWorld impairments() {
   SimWorld world{.name = "impairments"};
   world.faults = "duplication";
@@ -980,6 +984,7 @@ SimWorld impairments() {
   return world;
 }
 
+/// A member turns slow, recovers and relapses (slow_member_trial.h).
 SimWorld slow_members(const char* name, bool last_write_wins) {
   SimWorld world{.name = name};
   world.faults = "duplication";
@@ -994,6 +999,7 @@ SimWorld slow_members(const char* name, bool last_write_wins) {
   return world;
 }
 
+/// Requests must fail in exactly the partitions that kv-status names (verdict_trial.h).
 SimWorld outage_verdicts() {
   SimWorld world{.name = "outages"};
   world.faults = "duplication";

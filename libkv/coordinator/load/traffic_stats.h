@@ -1,6 +1,6 @@
 // Records who causes a coordinator's load: the traffic of each client in the last five seconds, a
 // sample of the keys, and the last slow requests. It keeps no values, and its memory is bounded.
-// kv-protocol(7) describes the reports.
+// admin_messages.h describes the reports.
 //
 // Pure; deterministic from the seed. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // What clients ask a coordinator, and what it answers. kv-protocol(7) describes these for clients
-// in other languages.
+// in other languages, but leaves the fields that they seldom need to the comments here.
 #pragma once
 
 #include <string>
@@ -84,7 +84,9 @@ struct ClientPut {
   /// When this try's time is over by the client's monotonic clock, as time since its start. A
   /// coordinator that reads another clock goes by time_left alone.
   Duration until{};
-  uint64_t clock = 0;  ///< Which clock that is (base/host_clock.h). 0: nobody else's.
+  /// The id of that clock, or 0. It is the first 12 hexadecimal digits of the kernel's boot_id,
+  /// times 65536, XOR the inode of /proc/self/ns/time.
+  uint64_t clock = 0;
   /// A linearizable key is changed only if this holds. The answer is *conflict* if it does not.
   ConditionKind condition = ConditionKind::none;
   Version version{};  ///< For ConditionKind::version.
@@ -98,6 +100,8 @@ struct ClientPut {
   bool takes_word = false;  ///< The client knows the message Underway.
   /// The ballots of the rounds that are known to have made the change.
   std::vector<kv::Ballot> made_in;
+  /// A client sets the next field once each earlier try was refused or has listed its rounds. It
+  /// then sends all those rounds and the latest `made_over`, which determine the outcome.
   bool has_all_rounds = false;  ///< No other round has made the change, or will.
   Duration queued{};            ///< It has waited this long for its client's window.
   Duration timeout{};           ///< In a retry: the client's time for all tries together.
@@ -111,8 +115,8 @@ struct ClientPut {
   bool follows_extension = false;  ///< An earlier try was sent with an extension.
   bool restores = false;           ///< It puts a saved sibling back, even beyond siblings_max.
   bool never_expires = false;      ///< It overrides all other times, also the keyspace's.
-  /// The expiry of the value that this put edits. It applies if no other time is set, and the
-  /// keyspace has none.
+  /// The expiry of the value that this put edits. It applies if no other time is set, unless the
+  /// keyspace's ttl ends later.
   WallTime earlier_expiry{};
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t, u, v, x, y, z, aa, ab, ac, ad,
             ae, af, ag, ah, ai, aj, ak, al)
@@ -135,6 +139,7 @@ struct PutDone {
   std::vector<kv::Ballot> made_in;
   /// The answer comes from the rounds of a linearizable key. *ok* is then final, whichever try it
   /// answers. With *unknown*, this try has made the change in no round but those of `made_in`.
+  /// *conflict* means that neither this try nor an earlier one has made it.
   bool from_rounds = false;
   /// For a ClientTxn that is *ok*: its keys in order, each with its version as the context, and
   /// with its value if that was asked for and exists. For *conflict*: the key whose condition
@@ -189,7 +194,8 @@ struct ClientTxn {
   /// that it expects to write. Others may break the hold after their patience.
   bool holds = false;
   /// The hold whose locks this transaction takes over. It must name the same keys, with the same
-  /// first one. If it changes nothing, it only ends the hold.
+  /// first one. If it changes nothing, it only ends the hold. It may go to any coordinator, and
+  /// still needs its conditions, because the hold may be broken. Both need the role write.
   PutId continues = {};
   /// Its writes share a transaction only to save round trips. A backup may contain any of them
   /// without the others, as with puts, so it neither follows nor pauses the transaction.
@@ -199,7 +205,8 @@ struct ClientTxn {
 };
 
 /// A step of a transaction that one coordinator hands to another, because its key is contended.
-/// Answered by PutDone. The fields are those of RegisterChange.
+/// Answered by PutDone. The fields are those of RegisterChange. It is ignored if it comes from a
+/// client that has its own key.
 struct TxnStep {
   RequestId id = 0;
   KeyspaceId keyspace = 0;
@@ -326,8 +333,12 @@ struct WatchNews {
   static constexpr size_t kLaterFields = 1;
 };
 
-/// Makes a watch's poll one for the keys that transactions touch (client/transaction_chase.h). On
-/// the wire: never change.
+/// Makes a watch's poll return at once with the keys that have an intent, or have lost one since
+/// the cursors. The client reads those keys again (client/transaction_chase.h). Its copy is
+/// consistent once a poll that began after the last read returns no key, if two conditions hold for
+/// each partition. Its version is unchanged since it was read. For a majority of its slots, both
+/// owner and successor have answered that poll, and have not been reset since it was read. On the
+/// wire: never change.
 enum class IntentPoll : uint8_t {
   none = 0,
   plain = 1,
@@ -419,6 +430,8 @@ struct ScanDone {
   WatchNews watch = {};
   /// The cluster's number of partitions.
   uint32_t partitions = 0;
+  /// An unordered scan requests the empty span [1, 1], divides this one, and pages through each
+  /// part.
   PartitionSpan span = {};  ///< Those that may have keys of the range, whichever were asked for.
   IntentNews intents = {};
   Coverage coverage = Coverage::unchecked;  ///< If it is `incomplete`, `detail` says why.

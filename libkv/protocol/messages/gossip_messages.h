@@ -25,6 +25,7 @@ struct HeartbeatRow {
   MemberNumber member = 0;
   uint64_t start = 0;    ///< Of its kv-gossip: raised durably at each start.
   uint64_t counter = 0;  ///< Raised by itself each interval.
+  /// It has a bit for each DaemonKind, and the flags in ring/view.h.
   uint8_t daemons_up = 0;
   std::vector<Suspicion> suspicions;
   Capabilities capabilities = 0;  ///< Of its oldest daemon.
@@ -45,7 +46,8 @@ struct Heartbeats {
   static constexpr size_t kLaterFields = 2;
 };
 
-/// Answered by MapPush if there is a map newer than `have`.
+/// Answered by MapPush if there is a map newer than `have`. Any daemon sends it to a peer that has
+/// shown a newer epoch.
 struct MapPull {
   Epoch have = 0;
   KV_FIELDS(a)

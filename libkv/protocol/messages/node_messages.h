@@ -7,7 +7,8 @@
 // A request names the type of its answer: Told.
 // `id` is the asker's and comes back in the answer. `time_left` travels with the operation; what is
 // past it is answered *late*. `epoch` is that of the map the asker planned with, and in an answer
-// the one the node holds.
+// the one the node holds. A node answers *stale_epoch* if the partition has changed since the
+// asker's epoch, and waits for the map if that epoch is newer than its own.
 #pragma once
 
 #include <string>

@@ -4,7 +4,12 @@ usage: browser.py URL SCENARIO [ARGUMENT…]
 
 Every scenario needs the shell of `kv-cluster env`. `picture FILE WIDTH light|dark SECONDS` fills a new
 cluster, puts it under load for so long, and saves a screenshot of the page down to the keyspaces. The other
-scenarios are tests.
+scenarios are tests. These commands renew the README's picture:
+
+    kv-cluster up 4 --http 7080 && eval "$(kv-cluster env)"
+    /usr/bin/python3 tests/cluster/http/browser.py http://127.0.0.1:7080/ \\
+        picture docs/console.png 1240 light 120
+    kv-cluster down --purge
 """
 
 import base64

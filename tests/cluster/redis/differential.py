@@ -2,6 +2,8 @@
 
 usage: differential.py KV_ADDRESS REDIS_ADDRESS SEED COMMANDS [--transactions]
 
+Each address is the port or socket of a throwaway server, because this program deletes all keys.
+
 Odd seeds speak RESP3. Commands go in pipelines of random length. No key expires during a run, so
 only a remaining time can differ, and that only by the time between the two servers' replies. Each
 stretch of commands prefers one type, so that its keys grow. With --transactions, commands, scripts and
