@@ -7,7 +7,7 @@ kv-format - the formats of kv's files
 # DESCRIPTION
 
 This page describes kv's data directories, dumps, backups, recovery files and Redis values in enough detail to read them with
-another program. *kv-protocol*(7) defines records and the cluster map.
+another program. *kv-protocol*(7) defines contexts and records.
 
 # CONVENTIONS
 
@@ -142,7 +142,7 @@ Other tables and rows are absent until they are first written. Numbers in values
 :  microseconds since 1970, later than every ballot for a cp key that was promised or accepted here
 |  map
 :  newest
-:  a cluster map
+:  *THE CLUSTER MAP*
 |  gossip
 :  start
 :  how often the kv-gossip has started here
@@ -379,17 +379,6 @@ equals the last flushed sequence. Otherwise kv-node recomputes them from the dat
 key, even with key groups. The sum adds, modulo 2^64, a _hash_ of four u64 for each key: its token, its keyspace, and the high and
 low half of its record's digest (_digest\_of_ in libkv/model/record.h).
 
-Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse format 3 and records of format 2, and those
-before 0.5.0 refuse format 4. Those before 0.7.0 refuse format 5, also in a backup. It adds the role _monitor_, an N above 7, a
-target N below N, and the stages 3, 4 and 5 of a slot (with successor 0). Since 0.8.0, no map is written in an earlier format.
-*kv-protocol*(7) says when each is used, and how keys are assigned to partitions.
-
-Versions before 0.8.0 refuse format 6, which is written only while a keyspace has pending quorums or a recorded loss. It adds a
-keyspace's _pending_ and flag 128, and a placement's _losses_. A placement's _n origin_ is also written in format 5, and 0.7.0 ignores it.
-
-Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
-and 64. A kv-gossip sets them on a cp keyspace that lacks them.
-
 A *STORED RECORD* is a msgpack array:
 
 ```
@@ -400,6 +389,20 @@ incarnation  of this node when it set that mark; 0 without one
 round        0; in a hint, the lowest purge round of the records merged into it
 ```
 
+In a record's dots, the highest 16 bits of an actor are a member number, and the rest are random. A record that a transaction has
+locked has format 2, which clients never receive:
+
+```
+record     [2, kind, context, siblings, ballot, intent]
+  intent   [client u64, number u64, primary bytes, others list of bytes,
+            committed bool, change, began time, patience duration
+            {, client u64, number u64 {, is_batch bool}}]
+             client, number     the id of the attempt
+             others, committed  set only at the primary
+             change             a sibling; nil at the primary and at a key that is only read
+             the second pair    put id of the transaction that continues this hold, or 0, 0
+```
+
 *STORED HINT*
 
 ```
@@ -408,6 +411,73 @@ be16    owners: members who have not acknowledged it yet
 be16*   their numbers, ascending
         a stored record
 ```
+
+# THE CLUSTER MAP
+
+A cluster map is a msgpack array:
+
+```
+map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
+            keyspaces, reason, clients, dropped keyspace ids, moves paused, revoked keys,
+            release]
+             a revoked key: the last 8 bytes of the public key, as a big-endian u64
+             release: the minor number of the release that all members have been seen to run;
+             6 if it is absent
+             format: 6 while a keyspace has pending or flag 128, else 5; 1 to 4 are only read
+             the last five: omitted from the end if empty, false or absent
+member     [number, dc, rack, host, endpoints, weight, state, store id]
+             endpoints: of kv-node, kv-gossip, kv-coordinator and kv-repair
+             state: 0 active, 1 standby, 2 leaving, 3 dead
+voters     array of member numbers
+placement  [id, n, counts, table {, grows, target n, target counts, n origin, losses}]
+             counts: flat array: dc, replicas, ...
+             table: a row for each partition
+             grows: true while a raise of N leaves members with two slots in a row
+             targets: only while N changes; n and counts then describe the current step,
+             and counts are empty while target n is below n
+             n origin: 0 not recorded, 1 chosen, 2 automatic
+             losses: flat array: partition, epoch that recorded its loss, ...
+row        [changed, owners, fallbacks, leaving, moves {, purge round, floor, ap floor}]
+             moves: flat array: slot index, successor, stage, ...
+             stage of a move: 1 the owner is read, 2 the successor is read
+             stage of a drop, with successor 0: 3 the others sync, 4 it is not read,
+             5 the drop is being undone, and it is read again
+             purge round, floor: only after a purge
+             ap floor: only while it is below the floor
+keyspace   [id, name, kind, placement, r, w, flags, ttl in nanoseconds, created
+            {, r quorum, w quorum, target r, target w, separator (bin), fields, bytes max,
+            pending}]
+             kind: 0 ap, 1 cp
+             flags: 1 strict, 2 last write wins, 4 read-only, 8 protected, 16 and 64 transactions
+             (kv-gossip sets both on every cp keyspace), 32 only in old maps, 128 has a loss
+             quorums: 0, or 253 (local-quorum) or 252 (each-quorum) to override r and w
+             targets: the final R and W while N changes, else 0
+             separator, fields: only with key groups or a later field; empty separator: no groups
+             bytes max: 0 or absent without a size limit
+pending    [earlier Ws, awaits hints (bool), r, r quorum]
+             earlier Ws: flat array: N - W, w quorum, ...
+             r: the R that takes effect at the end, or 0
+client     [name, public key (bin 32), role, keyspace names]
+             role: 0 read, 1 write, 2 admin, 3 monitor; no keyspace names: all
+```
+
+Texts in a map are str. A record that is read from a partition carries its _purge round_. A replica refuses a record whose round
+is below the _floor_ (for an ap record, the _ap floor_ if present). A fallback refuses a hint whose round is below the purge
+round.
+
+A key's token is its XXH3-64, seeded with the keyspace's id. Its partition is the highest _partition bits_ bits of the token. With
+key groups, the group's token selects the partition instead. The group is the key up to and including the _fields_-th
+non-overlapping _separator_ from the left, or the whole key if it has fewer.
+
+Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse format 3 and records of format 2, and those
+before 0.5.0 refuse format 4. Those before 0.7.0 refuse format 5, also in a backup. It adds the role _monitor_, an N above 7, a
+target N below N, and the stages 3, 4 and 5 of a slot (with successor 0). Since 0.8.0, no map is written in an earlier format.
+
+Versions before 0.8.0 refuse format 6, which is written only while a keyspace has pending quorums or a recorded loss. It adds a
+keyspace's _pending_ and flag 128, and a placement's _losses_. A placement's _n origin_ is also written in format 5, and 0.7.0 ignores it.
+
+Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
+and 64. A kv-gossip sets them on a cp keyspace that lacks them.
 
 # DUMP
 
