@@ -66,7 +66,7 @@ higher timestamp wins, and the other is discarded although it was acknowledged. 
 	meanwhile, and in an lww keyspace it can replace a newer put.
 
 	In an ap keyspace, an attempt that arrives after its deadline is refused. A slow link can extend that deadline by 50 seconds
-	("Deadlines" in *kv-protocol*(7)).
+	(*kv-network*(7), *SLOW LINKS*).
 
 *Corruption is detected*
 	Damage never appears as an old value or a missing key. If too few intact replicas are left, the command exits 6.

@@ -15,14 +15,11 @@ last, and after a failure the next. With routing, it learns the ring, and sends 
 then outlives the listed members, although its next start needs one. Routing is on if the endpoints come from a settings file,
 and off with *--endpoint* or *KV_ENDPOINT*; _client.routing_ or *KV_ROUTING* overrides that.
 
-*Load.* A client prefers its own host. A busy one uses up to 128 members, and may delay a request by 10 ms to fill a frame.
+*Order.* Pipelines keep the order of each key's writes, and of their output.
 
-*One key.* Requests follow their key's puts in flight to the same coordinator. For a second after an ap put, so do puts, and gets
-with their own R, unless that coordinator is slow or fails. Pipelines keep the order of each key's writes, and of their output.
-
-*Slow members.* Gets leave a member that is several times slower than the others, and return within about 15 seconds of its
-recovery. ap puts skip one that is ten times slower, and slower than 20 ms, for at least ten seconds. It still gets every write.
-Puts in an lww keyspace wait for it, because a replica whose clock is behind could lose them.
+*Slow members.* Gets avoid a member that is several times slower than the others. If it is far slower, the cluster marks it as slow,
+and other replicas mint its ap puts. It still gets every write. Puts in an lww keyspace wait for it, because a replica whose clock is
+behind could lose them.
 
 *Failures.* A client leaves a silent coordinator within a second, and sends its pending gets and puts elsewhere after a third of
 their timeout. A transaction that writes then ends as _unknown_, as does a strict or cp put that may have been stored. A clean stop
@@ -31,8 +28,7 @@ leaves no such doubt (*kv-coordinator*(8)).
 *Data centres.* A client uses the data centre of the first listed coordinator that serves it, because _local-quorum_ means the
 coordinator's. If a request fails there, or no coordinator there answers, it tries the listed ones. If another data centre serves
 it, that keyspace's requests stay there until they fail or the client restarts. Only then can a _local-quorum_ get miss an earlier
-put of its client. If such requests should rather fail, list only one data centre. An idle client keeps its data centre through
-a rolling restart.
+put of its client. If such requests should rather fail, list only one data centre.
 
 # ADDRESSES AND NAMES
 
@@ -47,8 +43,8 @@ A client's endpoint may be one name for all members of a data centre, if their c
 over them, skip dead ones, and resolve the name again when they reconnect.
 Take a member out of the name before you remove it. A member's own name must lead only to its host.
 
-A member's daemons communicate over abstract Unix sockets (_@kv/NUMBER_ in *ss -x*), authenticated by the cluster's key. They use
-TCP if they do not share their network and pid namespaces, or if that name is taken (_no\_unix\_socket_ in the log).
+A member's daemons reach each other over Unix sockets. They use TCP if they do not share their network and pid namespaces, or after
+the warning _no\_unix\_socket_.
 
 # BAD LINKS
 
@@ -57,52 +53,32 @@ Daemons reconnect by themselves.
 Round trips may take up to two seconds. Give commands a timeout of at least twelve round trips.
 
 A link may lose only some packets, or only large ones, as with a wrong MTU. Coordinators, and clients with routing, then avoid the
-member, and *kv-status*(1) names it. Writes still go to every replica in order, and use a fallback no sooner. The write of a
-single command may end as _unknown_.
+member, and *kv-status*(1) names it. The write of a single command may end as _unknown_.
 
 # SLOW LINKS
 
 Nothing times out while a connection is transferring a long message, so a request can outlast its *--timeout* by up to an hour. It
 fails a few seconds after the transfer has stopped. Use *timeout*(1) for a hard limit.
 
-A put that travels for over 50 seconds or a sixth of its timeout may be sent again. If such puts fail, raise *--timeout*.
+A slow link extends the deadline of a put by at most 50 seconds. If large puts fail, raise *--timeout*.
 
 # FLOODS
 
-A daemon reads its connections in turn, and limits the messages that wait:
-
-[[ *Waiting*
-:[ *kv-coordinator*
-:[ *kv-node*
-:[ *kv-gossip*
-:[ *kv-repair*
-|  to be handled
-:  1/8 of its memory
-:  1/16 of its memory, 16 to 64 MiB
-:  16 MiB
-:  16 MiB
-|  to be sent
-:  1/3 of its memory, and 1/8 for one peer
-:  1/4 of its memory, 32 to 512 MiB
-:  32 MiB
-:  512 MiB
-
-At the first limit, the connection with the longest queue is closed. At the second, messages are dropped, and their requests time
-out. Unfinished messages may take 256 MiB together, and at most half of a coordinator's memory.
+A daemon reads its connections in turn. If too many bytes wait to be handled, it closes the connection with the longest queue. At a
+coordinator, that limit is an eighth of _coordinator.memory_. If too many bytes wait to be sent, the daemon drops messages, and their
+requests time out.
 
 A daemon takes 1,024 connections from one address, and 16,384 in all, or a third of its limit of open files. At that limit a new
 connection displaces one that has sent nothing; others are reset. The daemon logs _connection\_limit\_reached_, and *kv-status*(1)
 names it. Unix sockets may take half of the open files; a new connection then replaces the longest idle one.
+A daemon raises its limit of open files to the hard limit, which is 65,536 in the systemd units.
 
 # LIMITS
 
 - A timeout shorter than about half a second plus two round trips ends before a slow transfer is noticed.
 - Puts, cp gets and *kv-dump*(1) use every replica, also one behind a slow link. Up to 64 MiB queue up for it, and a request
   that needs this replica waits for them.
-- Concurrent changes of one cp key are handed to one coordinator. A get waits a second for it, and a change until two seconds
-  after its timeout.
 - A client with a key can delay others by frames with tens of thousands of requests.
-- A record can cross a slow link more than once: as a hint or a repeated message, and by anti-entropy.
 - Admin commands give each member two seconds. *kv-status*(1) may show a member behind a saturated link as not answering.
 - With five or more voters, a change of the map can fail repeatedly if the map needs over two seconds to reach a majority. A map
   has about 20 bytes for each partition.
