@@ -33,6 +33,13 @@ bool KeyTurns::run(const std::string& key, Step step) {
   return true;
 }
 
+Completion<Result<Lookup>> KeyTurns::take(const std::string& key) {
+  Completion<Result<Lookup>> found;
+  if (!run(key, found.callback()))
+    found.callback()(fail(ErrorKind::busy, "too many keys wait for the disk"));
+  return found;
+}
+
 void KeyTurns::begin_get(const std::string& key) {
   unread_.push_back(key);
   read_waiting();

@@ -21,6 +21,7 @@
 #include <unordered_map>
 
 #include "libkv/node/core/disk_read_limit.h"
+#include "libkv/node/store/completion.h"
 #include "libkv/storage/engine.h"
 
 namespace kv {
@@ -39,6 +40,9 @@ class KeyTurns {
   bool is_free(const std::string& key) const;
   /// Runs the step now or later. False if too many are parked: the step is dropped.
   bool run(const std::string& key, Step step);
+  /// The same for a task, which must await the result at once. It has the turn until its next
+  /// co_await. Errors: those of a step; busy if too many are parked.
+  Completion<Result<Lookup>> take(const std::string& key);
 
   /// Ranges of keys were dropped: what was read before is read again.
   void forget_reads() { ++drops_; }

@@ -68,6 +68,12 @@ void DurableQueue::when_all_durable(Then then) {
   when_durable(last_applied_, std::move(then));
 }
 
+Completion<Status> DurableQueue::all_durable() {
+  Completion<Status> durable;
+  when_all_durable(durable.callback());
+  return durable;
+}
+
 void DurableQueue::on_engine(const Result<Sequence>& durable) {
   if (!durable && !failure_) failure_ = durable.error();
   while (!waiting_.empty() && (failure_ || waiting_.front().sequence <= *durable)) {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "libkv/node/store/completion.h"
 #include "libkv/storage/engine.h"
 
 namespace kv {
@@ -33,6 +34,8 @@ class DurableQueue {
   void when_durable(Sequence sequence, Then then);
   /// Calls `then` once everything that can be read now is durable, and asks for that.
   void when_all_durable(Then then);
+  /// The same for a task.
+  Completion<Status> all_durable();
 
   /// True if what can be read now under the key is durable. False now and then, though it is.
   bool is_durable(BytesView key) const;
