@@ -135,6 +135,17 @@ Status ReplicaCore::replace_record(const std::string& engine_key, const StoredRe
   return {};
 }
 
+Task<> ReplicaCore::answer_after(Asker asker, msg::RequestId id, std::vector<Task<Answer>> steps) {
+  msg::Done done;
+  done.id = id;
+  for (Task<Answer>& step : steps)
+    if (const Answer answer = co_await step; answer != Answer::ok) done.answer = answer;
+  steps.clear();
+  done.epoch = epoch();
+  if (!co_await store.durable.all_durable()) done.answer = Answer::io;
+  answers.answer(asker, done);
+}
+
 void ReplicaCore::on_unreadable_hints(const UnreadableHints& hints) {
   WriteBatch batch;
   for (const auto& [key, error] : hints.rows) {

@@ -11,6 +11,7 @@
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
 #include "libkv/base/random.h"
+#include "libkv/base/task_group.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/codec/msgpack_writer.h"
 #include "libkv/node/core/client_load.h"
@@ -142,6 +143,10 @@ struct ReplicaCore {
     return answers.untaken_bytes(asker) < settings.untaken_bytes_max;
   }
 
+  /// Waits for the steps of a request, and then until their writes are durable. It answers with
+  /// msg::Done, which has the last failure among the steps.
+  Task<> answer_after(Asker asker, msg::RequestId id, std::vector<Task<Answer>> steps);
+
   /// Hints whose stored bytes do not decode: each is told of once and left where it is, and what it
   /// may have been for is owed to all slots of its partition.
   void on_unreadable_hints(const UnreadableHints& hints);
@@ -185,6 +190,7 @@ struct ReplicaCore {
   size_t walks = 0;  ///< Scans and listings that run or wait, at most limits::range_walks_max.
   PartitionStates partitions;
   ReplicaStore store;
+  TaskGroup requests;  ///< The tasks that serve the requests of kv-repairs.
 
  private:
   Leaves::Hooks leaves_hooks();

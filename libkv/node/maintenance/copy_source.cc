@@ -5,11 +5,9 @@
 
 #include "libkv/base/byte_coding.h"
 #include "libkv/base/hash.h"
-#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/node_limits.h"
-#include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
@@ -19,7 +17,7 @@ struct CopySource::Page {
   MapPointer map;
   msg::CopyPage told;
   const Keyspace* keyspace = nullptr;
-  std::string records, last_name;
+  std::string records = {}, last_name = {};
   size_t bytes = 0;
 
   Result<bool> visit(BytesView key, BytesView value) {
@@ -65,43 +63,36 @@ Answer CopySource::admit(const msg::CopyRead& request) const {
 }
 
 void CopySource::on(Asker asker, const msg::CopyRead& request, Instant /*deadline*/) {
-  const auto page = std::make_shared<Page>();
-  page->told = answer_to(request, admit(request), core_.epoch());
-  if (page->told.answer != Answer::ok) {
-    ++core_.counters.refused;
-    return core_.answers.answer(asker, page->told);
-  }
-  page->request = request;
-  page->map = core_.partitions.map;
-  // The walk sees the records as they are now, so these two hold for all of them.
-  page->told.round = core_.partitions.round_of(request.partition);
-  page->told.silent = core_.partitions.is_silent(request.partition);
-  page->told.slowdown = core_.clients.slowdown_beside_copy(core_.now());
+  const Answer admitted = admit(request);
+  if (admitted == Answer::ok) return core_.requests.add(read_page(asker, request));
+  ++core_.counters.refused;
+  core_.answers.answer(asker, answer_to(request, admitted, core_.epoch()));
+}
 
-  RangeWalk walk;
-  walk.range =
+/// Reads a page, waits until all that it shows is durable, and answers.
+Task<> CopySource::read_page(Asker asker, msg::CopyRead request) {
+  Page page{request, core_.partitions.map, answer_to(request, Answer::ok, core_.epoch())};
+  // The walk sees the records as they are now, so these two hold for all of them.
+  page.told.round = core_.partitions.round_of(request.partition);
+  page.told.silent = core_.partitions.is_silent(request.partition);
+  page.told.slowdown = core_.clients.slowdown_beside_copy(core_.now());
+
+  const KeyRange range =
       records_between(request.partition, {request.after.keyspace, request.after.key.view()},
                       {request.last.keyspace, request.last.key.view()});
-  walk.values = Values::once;
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [page](BytesView key, BytesView value) { return page->visit(key, value); };
-  walk.paused = [this, asker, page](bool ended, const Status& status) {
-    if (!ended) return true;
-    --core_.walks;
-    if (!status) core_.note_unread(page->request.partition, status.error());
-    page->told.end.key = SharedBytes(std::move(page->last_name));
-    page->told.checksum = hash64(page->records);
-    page->told.records = SharedBytes(std::move(page->records));
-    core_.store.durable.when_all_durable([this, asker, page, status](const Status& durable) {
-      if (status && durable) return core_.answers.answer(asker, page->told);
-      core_.answers.answer(
-          asker,
-          answer_to(page->request, status ? Answer::io : answer_of(status.error()), core_.epoch()));
-    });
-    return false;
-  };
   ++core_.walks;
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+  const Status read =
+      (co_await core_.store.walk({.range = range, .values = Values::once}, &page)).status;
+  --core_.walks;
+  if (!read) core_.note_unread(request.partition, read.error());
+  page.told.end.key = SharedBytes(std::move(page.last_name));
+  page.told.checksum = hash64(page.records);
+  page.told.records = SharedBytes(std::move(page.records));
+
+  const Status durable = co_await core_.store.durable.all_durable();
+  if (!read || !durable)
+    page.told = answer_to(request, read ? Answer::io : answer_of(read.error()), core_.epoch());
+  core_.answers.answer(asker, page.told);
 }
 
 }  // namespace kv

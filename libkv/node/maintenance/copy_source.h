@@ -15,6 +15,7 @@ class CopySource {
  private:
   struct Page;
   Answer admit(const msg::CopyRead& request) const;
+  Task<> read_page(Asker asker, msg::CopyRead request);
 
   ReplicaCore& core_;
 };

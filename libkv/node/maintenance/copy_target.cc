@@ -26,7 +26,7 @@ constexpr Duration kCopiedTableAgeMax = 3s;
 }  // namespace
 
 struct CopyTarget::Table {
-  enum class State : uint8_t { awaits_page, works, awaits_commit };
+  enum class Order : uint8_t { write, discard };
   struct Added {
     Token token;
     uint64_t leaf_hash;
@@ -35,21 +35,21 @@ struct CopyTarget::Table {
   };
 
   /// Appends the request's records, and finishes the table if it is full. Runs off the loop.
-  Status append(const ClusterMap& map, const ReplicaCore& core);
+  Status append(const ClusterMap& map, const ReplicaSettings& settings);
 
   std::shared_ptr<TableIngest> ingest;
   Instant opened{};
-  State state = State::awaits_page;
   std::optional<Asker> asker;
   msg::CopyWrite request;  ///< The last one, with the lowest round of all.
   std::set<KeyspaceId> keyspaces;
   std::vector<Added> added;
   std::vector<std::string> keys_with_intents;
   bool has_long_clock = false;
-  Status status;
+  Wakeup<Order> idle;  ///< The table's task waits here between two pages.
+  Wakeup<> tick;       ///< It waits here to retry a commit.
 };
 
-Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core) {
+Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaSettings& settings) {
   const SharedBytes records = std::exchange(request.records, {});
   if (!records.empty() && hash64(records.view()) != request.checksum &&
       !KV_PLANTED(copy_without_checksum))
@@ -79,9 +79,9 @@ Status CopyTarget::Table::append(const ClusterMap& map, const ReplicaCore& core)
     if (stored.record.intent) keys_with_intents.push_back(key);
     added.push_back(
         {token, hash, request.keyspace, {stored.record, key.size() + encoded.written().size()}});
-    has_long_clock |= kv::has_long_clock(stored.record, core.settings.clock_pairs_max);
+    has_long_clock |= kv::has_long_clock(stored.record, settings.clock_pairs_max);
   }
-  request.ends |= added.size() >= core.settings.copied_table_keys ||
+  request.ends |= added.size() >= settings.copied_table_keys ||
                   ingest->file_bytes() >= thresholds.copied_table_bytes;
   return request.ends ? ingest->finish() : Status();
 }
@@ -103,7 +103,7 @@ Answer CopyTarget::admit(const msg::CopyWrite& request) const {
 
 Result<CopyTarget::TablePointer> CopyTarget::open_table(const PartitionKey& partition) {
   if (const auto found = tables_.find(partition); found != tables_.end()) {
-    if (found->second->state == Table::State::awaits_page) return found->second;
+    if (found->second->idle.is_awaited()) return found->second;
     return fail(ErrorKind::busy, "the previous page is being written");
   }
   if (tables_.size() >= kOpenTablesMax) return fail(ErrorKind::busy, "too many tables are open");
@@ -112,7 +112,9 @@ Result<CopyTarget::TablePointer> CopyTarget::open_table(const PartitionKey& part
   KV_TRY(core_.store.leaves.begin_ingest(partition));
   table->opened = core_.now();
   table->request.round = ~Round{0};
-  return tables_[partition] = table;
+  tables_[partition] = table;
+  writers_.add(write_table(partition, table));
+  return table;
 }
 
 void CopyTarget::on(Asker asker, const msg::CopyWrite& request, Instant /*deadline*/) {
@@ -122,9 +124,8 @@ void CopyTarget::on(Asker asker, const msg::CopyWrite& request, Instant /*deadli
   };
   if (const Answer admitted = admit(request); admitted != Answer::ok) return refuse(admitted);
   const auto previous = tables_.find(request.partition);
-  if (request.begins && previous != tables_.end() &&
-      previous->second->state == Table::State::awaits_page)
-    close(request.partition);
+  if (request.begins && previous != tables_.end())
+    previous->second->idle.notify(Table::Order::discard);
   const Result<TablePointer> opened = open_table(request.partition);
   if (!opened) return refuse(answer_of(opened.error()));
 
@@ -134,61 +135,65 @@ void CopyTarget::on(Asker asker, const msg::CopyWrite& request, Instant /*deadli
   table->request = request;
   table->request.round = round;
   if (!request.records.empty()) table->keyspaces.insert(request.keyspace);
-  write_page(table);
+  table->idle.notify(Table::Order::write);
 }
 
-void CopyTarget::write_page(const TablePointer& table) {
-  table->state = Table::State::works;
-  table->request.ends |= core_.now() - table->opened >= kCopiedTableAgeMax;
-  core_.store.tasks.run(
-      Lane::background,
-      [table, map = core_.partitions.map, &core = core_] {
-        table->status = table->append(*map, core);
-      },
-      [this, table] {
-        if (!table->status) return give_up(*table, table->status.error());
-        if (!table->request.ends || table->added.empty()) return answer(*table, Answer::ok);
-        // The removal of the leaves' mark must reach the disk before the table does.
-        core_.store.durable.when_all_durable([this, table](const Status& durable) {
-          durable ? commit(table) : give_up(*table, durable.error());
-        });
-      });
-}
-
-void CopyTarget::commit(const TablePointer& table) {
-  table->state = Table::State::awaits_commit;
-  if (map_waiter_) return;
-  // A purge or a move may have ended, or a keyspace been dropped, while the table was written.
-  if (const Answer admitted = admit(table->request);
-      admitted != Answer::ok && !KV_PLANTED(commit_copy_unchecked))
-    return answer(*table, admitted);
-  for (const KeyspaceId id : table->keyspaces)
-    if (core_.partitions.map->keyspace(id) == nullptr) return answer(*table, Answer::not_found);
-
-  const Status begun = core_.store.engine.commit_ingest(
-      table->ingest, [weak = std::weak_ptr(self_), table](const Status& status) {
-        if (const auto self = weak.lock()) (*self)->on_committed(table, status);
-      });
-  if (begun) {
-    table->state = Table::State::works;
-    ++commits_;
-  } else if (begun.error().kind != ErrorKind::busy) {
-    give_up(*table, begun.error());
+/// Writes and answers one page after another, until the table ends, fails or is discarded. It then
+/// closes the table, and releases a map that has waited for its commit.
+Task<> CopyTarget::write_table(PartitionKey partition, TablePointer table) {
+  while (co_await table->idle.next() == Table::Order::write) {
+    const Answer outcome = co_await write_page(table);
+    answer(*table, outcome);
+    // The sender may only have asked where to resume.
+    const bool is_unused = table->request.begins && table->added.empty();
+    if (outcome != Answer::ok || table->request.ends || is_unused) break;
   }
+  core_.store.leaves.end_ingest(partition);
+  tables_.erase(partition);
+  if (commits_ == 0 && map_waiter_) std::exchange(map_waiter_, nullptr)();
 }
 
-void CopyTarget::on_committed(const TablePointer& table, const Status& status) {
+/// Appends the request's records. If the table ends with them, it syncs the log, and commits.
+Task<Answer> CopyTarget::write_page(TablePointer table) {
+  table->request.ends |= core_.now() - table->opened >= kCopiedTableAgeMax;
+  auto append = [table, map = core_.partitions.map, settings = core_.settings] {
+    return table->append(*map, settings);
+  };
+  const Status appended =
+      co_await run_on_lane(core_.store.tasks, Lane::background, std::move(append));
+  if (!appended) co_return give_up(*table, appended.error());
+  if (!table->request.ends || table->added.empty()) co_return Answer::ok;
+  // The removal of the leaves' mark must reach the disk before the table does.
+  const Status durable = co_await core_.store.durable.all_durable();
+  if (!durable) co_return give_up(*table, durable.error());
+  co_return co_await commit(*table);
+}
+
+/// Checks the table against the map, and begins its commit; it retries at each tick while a map
+/// waits or the engine is busy. It then waits for the commit, and counts the new records.
+Task<Answer> CopyTarget::commit(Table& table) {
+  Completion<Status> committed;
+  for (;; co_await table.tick.next()) {
+    if (map_waiter_) continue;
+    // A purge or a move may have ended, or a keyspace been dropped, while the table was written.
+    if (const Answer admitted = admit(table.request);
+        admitted != Answer::ok && !KV_PLANTED(commit_copy_unchecked))
+      co_return admitted;
+    for (const KeyspaceId id : table.keyspaces)
+      if (core_.partitions.map->keyspace(id) == nullptr) co_return Answer::not_found;
+    const Status begun = core_.store.engine.commit_ingest(table.ingest, committed.callback());
+    if (begun) break;
+    if (begun.error().kind != ErrorKind::busy) co_return give_up(table, begun.error());
+  }
+  ++commits_;
+  const Status status = co_await committed;
   --commits_;
   core_.store.recent_writes.note_all();
-  if (status) {
-    // A write that has found its key absent must read it again.
-    if (!KV_PLANTED(keep_reads_over_ingests)) core_.turns.forget_reads();
-    count_records(*table);
-    answer(*table, Answer::ok);
-  } else {
-    give_up(*table, status.error());
-  }
-  if (commits_ == 0 && map_waiter_) std::exchange(map_waiter_, nullptr)();
+  if (!status) co_return give_up(table, status.error());
+  // A write that has found its key absent must read it again.
+  if (!KV_PLANTED(keep_reads_over_ingests)) core_.turns.forget_reads();
+  count_records(table);
+  co_return Answer::ok;
 }
 
 void CopyTarget::count_records(const Table& table) {
@@ -214,12 +219,12 @@ void CopyTarget::count_records(const Table& table) {
     core_.partitions.tally.note_long_clock(partition, core_.environment.clock.wall());
 }
 
-void CopyTarget::give_up(Table& table, const Error& why) {
+Answer CopyTarget::give_up(const Table& table, const Error& why) {
   const PartitionKey partition = table.request.partition;
   core_.environment.log.warning(
       "copied_table_discarded",
       {{"placement", partition.placement}, {"partition", partition.partition}, {"why", why.what}});
-  answer(table, why.kind == ErrorKind::conflict ? Answer::conflict : answer_of(why));
+  return why.kind == ErrorKind::conflict ? Answer::conflict : answer_of(why);
 }
 
 void CopyTarget::answer(Table& table, Answer outcome) {
@@ -231,25 +236,12 @@ void CopyTarget::answer(Table& table, Answer outcome) {
   told.slowdown = core_.clients.slowdown_beside_copy(core_.now());
   if (const auto asker = std::exchange(table.asker, std::nullopt))
     core_.answers.answer(*asker, told);
-  table.state = Table::State::awaits_page;
-  // The sender may only have asked where to resume.
-  const bool is_unused = table.request.begins && table.added.empty();
-  if (outcome != Answer::ok || table.request.ends || is_unused) close(table.request.partition);
-}
-
-void CopyTarget::close(const PartitionKey& partition) {
-  core_.store.leaves.end_ingest(partition);
-  tables_.erase(partition);
 }
 
 void CopyTarget::on_time(Instant now) {
   for (const auto& [partition, table] : std::map(tables_)) {
-    if (table->state == Table::State::awaits_commit) {
-      commit(table);
-    } else if (table->state == Table::State::awaits_page &&
-               now - table->opened >= kCopiedTableAgeMax) {
-      write_page(table);
-    }
+    table->tick.notify();
+    if (now - table->opened >= kCopiedTableAgeMax) table->idle.notify(Table::Order::write);
   }
 }
 

@@ -39,20 +39,18 @@ class CopyTarget {
 
   Answer admit(const msg::CopyWrite& request) const;
   Result<TablePointer> open_table(const PartitionKey& partition);
-  void write_page(const TablePointer& table);
-  void commit(const TablePointer& table);
-  void on_committed(const TablePointer& table, const Status& status);
+  Task<> write_table(PartitionKey partition, TablePointer table);
+  Task<Answer> write_page(TablePointer table);
+  Task<Answer> commit(Table& table);
   void count_records(const Table& table);
-  void give_up(Table& table, const Error& why);
+  Answer give_up(const Table& table, const Error& why);
   void answer(Table& table, Answer outcome);
-  void close(const PartitionKey& partition);
 
   ReplicaCore& core_;
   std::map<PartitionKey, TablePointer> tables_;
   size_t commits_ = 0;
   std::function<void()> map_waiter_;
-  // The engine may complete a commit after this object has ended.
-  const std::shared_ptr<CopyTarget*> self_ = std::make_shared<CopyTarget*>(this);
+  TaskGroup writers_;  // It has one task for each table.
 };
 
 }  // namespace kv

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "libkv/base/contains.h"
 #include "libkv/base/planted.h"
@@ -9,7 +10,6 @@
 #include "libkv/codec/record_codec.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/node_limits.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
@@ -48,22 +48,7 @@ Result<bool> may_hold_records(const EngineSnapshot& snapshot, const KeyRange& ra
 }  // namespace
 
 void DroppedKeyspaces::look() {
-  const ClusterMap& map = *core_.partitions.map;
-  if (running_ || core_.store.stopping || map.dropped.empty()) return;
-  if (map.dropped != dropped_) {
-    dropped_ = map.dropped;
-    hints_are_removed_ = KV_PLANTED(keep_hints_of_dropped_keyspaces);
-    cleared_.clear();
-  }
-  if (!hints_are_removed_) return find_hints();
-  // A partition may leave and return before its old replica was removed.
-  std::vector<PartitionKey> held = core_.partitions.held();
-  std::set<PartitionKey> still_cleared;
-  for (const PartitionKey& partition : held)
-    if (cleared_.contains(partition)) still_cleared.insert(partition);
-  cleared_ = std::move(still_cleared);
-  std::erase_if(held, [this](const PartitionKey& each) { return cleared_.contains(each); });
-  if (!held.empty()) find_records(std::move(held));
+  if (!core_.store.stopping) news_.notify();
 }
 
 void DroppedKeyspaces::on_time(Instant now) {
@@ -72,165 +57,175 @@ void DroppedKeyspaces::on_time(Instant now) {
   look();
 }
 
-void DroppedKeyspaces::finish(const Status& status) {
-  running_ = false;
-  if (status) return look();  // The map may have changed meanwhile.
-  again_at_ = core_.now() + limits::promotion_retry_interval;
-  core_.environment.log.warning("dropped_keyspace_not_removed", {{"why", status.error().what}});
+/// Removes the hints of the dropped keyspaces, and then their records from each partition that the
+/// member holds or gets. It begins again whenever another keyspace is dropped.
+Task<> DroppedKeyspaces::run() {
+  const MapPointer& map = core_.partitions.map;
+  while (true) {
+    while (!map || map->dropped.empty()) co_await news_.next();
+    const std::vector<KeyspaceId> dropped = map->dropped;
+    while (map->dropped == dropped && !KV_PLANTED(keep_hints_of_dropped_keyspaces)) {
+      const Status removed = co_await remove_hints();
+      if (removed) break;
+      co_await wait_to_retry(removed.error());
+    }
+    for (std::set<PartitionKey> cleared; map->dropped == dropped;) {
+      std::vector<PartitionKey> partitions = core_.partitions.held();
+      // A partition may leave and return before its old replica was removed.
+      std::erase_if(cleared, [held = std::set(std::from_range, partitions)](const auto& each) {
+        return !held.contains(each);
+      });
+      std::erase_if(partitions, [&](const PartitionKey& each) { return cleared.contains(each); });
+      if (partitions.empty()) {
+        co_await news_.next();
+      } else if (const Status removed = co_await remove_records(partitions); removed) {
+        cleared.insert_range(partitions);
+      } else {
+        co_await wait_to_retry(removed.error());
+      }
+    }
+  }
 }
 
-/// The hints of a dropped keyspace no longer change, so the walk counts exactly what is removed.
-void DroppedKeyspaces::find_hints() {
-  running_ = true;
-  auto found = std::make_shared<Hints>();
-  RangeWalk walk;
-  walk.range = space_range(Space::hint);
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [found, map = core_.partitions.map](BytesView key, BytesView value) -> Result<bool> {
+/// A new map ends the wait early.
+Task<> DroppedKeyspaces::wait_to_retry(const Error& why) {
+  again_at_ = core_.now() + limits::promotion_retry_interval;
+  core_.environment.log.warning("dropped_keyspace_not_removed", {{"why", why.what}});
+  co_await news_.next();
+}
+
+/// Never ends if the node is stopping. The removal stays pending, and the next start repeats it.
+Task<> DroppedKeyspaces::halt_if_stopping() {
+  if (core_.store.stopping) co_await std::suspend_always();
+}
+
+struct DroppedKeyspaces::HintCounter {
+  MapPointer map;
+  std::map<std::pair<PartitionKey, KeyspaceId>, HintTally::Amount> found = {};
+
+  Result<bool> visit(BytesView key, BytesView value) {
     const auto parsed = parse_record_key(key);
     if (!parsed || map->keyspace(parsed->keyspace) != nullptr) return true;
-    HintTally::Amount& amount = (*found)[{parsed->partition, parsed->keyspace}];
+    HintTally::Amount& amount = found[{parsed->partition, parsed->keyspace}];
     ++amount.count;
     amount.bytes += static_cast<int64_t>(value.size());
     return true;
-  };
-  walk.damaged = [](const Error&, const auto&) {};  // The listing of hints reports the block.
-  walk.paused = [this, found](bool ended, const Status& walked) {
-    if (core_.store.stopping) return false;
-    if (!ended) return true;
-    const Status removed = remove_hints(*found);
-    hints_are_removed_ = removed && (walked || walked.error().kind == ErrorKind::corrupt);
-    finish(hints_are_removed_ || !removed ? removed : walked);
-    return false;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
-}
+  }
+};
 
-Status DroppedKeyspaces::remove_hints(const Hints& found) {
+/// Counts the hints of dropped keyspaces, and then drops their ranges. These hints no longer
+/// change, so the walk counts exactly what is removed. The listing of hints reports any damage.
+Task<Status> DroppedKeyspaces::remove_hints() {
+  HintCounter hints{core_.partitions.map};
+  Status walked;
+  {
+    RangeWalk walk(core_.store.engine, core_.store.tasks,
+                   {.range = space_range(Space::hint), .skips_damage = true});
+    while (walk.has_more() && !core_.store.stopping) co_await walk.read_slice(&hints);
+    walked = walk.result().status;
+  }
+  co_await halt_if_stopping();
   int64_t count = 0;
-  for (const auto& [place, amount] : found) {
+  for (const auto& [place, amount] : hints.found) {
     const KeyRange range = keyspace_range(Space::hint, place.first, place.second);
-    KV_TRY(core_.drop({range}));
+    if (const Status dropped = core_.drop({range}); !dropped) co_return dropped;
     core_.partitions.hint_tally.dropped(place.first, range, amount);
     count += amount.count;
   }
   if (count > 0)
     core_.environment.log.info("dropped_hints_removed", {{"hints", static_cast<uint64_t>(count)}});
-  return {};
+  co_return walked || walked.error().kind == ErrorKind::corrupt ? Status() : walked;
 }
 
-void DroppedKeyspaces::find_records(std::vector<PartitionKey> partitions) {
-  running_ = true;
-  const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
-  auto found = std::make_shared<Records>();
-  auto searched = std::make_shared<Status>();
-  core_.store.tasks.run(
-      Lane::read,
-      [snapshot, map = core_.partitions.map, partitions, found, searched] {
-        for (const PartitionKey& partition : partitions) {
-          for (KeyRange& range : dropped_ranges(*map, partition)) {
-            const Result<bool> holds = may_hold_records(*snapshot, range);
-            if (!holds) *searched = fail(holds.error());
-            if (holds.value_or(false)) (*found)[partition].push_back(std::move(range));
-          }
-        }
-      },
-      // The snapshot is held here too, so that what it keeps ends on the loop.
-      [this, snapshot, partitions, found, searched] {
-        if (core_.store.stopping) return;
-        begin_removal(std::move(*found), [this, partitions, searched](const Status& removed) {
-          if (removed && *searched) cleared_.insert(partitions.begin(), partitions.end());
-          finish(removed ? *searched : removed);
-        });
-      });
+/// Finds the ranges of dropped keyspaces that hold records, removes single keys as long as that
+/// pays, and drops the ranges that are left.
+Task<Status> DroppedKeyspaces::remove_records(std::vector<PartitionKey> partitions) {
+  auto search = [snapshot = core_.store.engine.snapshot(), map = core_.partitions.map,
+                 partitions = std::move(partitions)] {
+    Records found;
+    Status searched;
+    for (const PartitionKey& partition : partitions) {
+      for (KeyRange& range : dropped_ranges(*map, partition)) {
+        const Result<bool> holds = may_hold_records(*snapshot, range);
+        if (!holds) searched = fail(holds.error());
+        if (holds.value_or(false)) found[partition].push_back(std::move(range));
+      }
+    }
+    return std::pair(std::move(found), std::move(searched));
+  };
+  auto [found, searched] = co_await run_on_lane(core_.store.tasks, Lane::read, std::move(search));
+  co_await halt_if_stopping();
+  if (found.empty()) co_return searched;
+  const size_t count = found.size();
+  co_await remove_keys(&found);
+  if (const Status dropped = drop_ranges(std::move(found)); !dropped) co_return dropped;
+  core_.environment.log.info("dropped_keyspaces_removed", {{"partitions", count}});
+  co_return searched;
 }
 
-struct DroppedKeyspaces::Removal {
-  Records left;
-  std::function<void(const Status&)> done;
-  size_t partitions = 0;
-  int64_t budget_bytes = 0;  ///< Once it is used up, or a key fails, the ranges left are dropped.
-  size_t open_steps = 0;
-  std::string resumes_at = {};  ///< Within the first range; empty: at its beginning.
-  bool has_failed = false;
-};
-
-void DroppedKeyspaces::begin_removal(Records found, std::function<void(const Status&)> done) {
-  if (found.empty()) return done({});
+/// Returns how many bytes may be removed key by key.
+int64_t DroppedKeyspaces::budget_for_keys(const Records& found) const {
   auto budget = static_cast<int64_t>(core_.store.engine.stats().raw_bytes / kRangeDropOneIn);
   if (core_.store.disk_is_full) budget = std::min(budget, kFullDiskBudgetBytes);
   int64_t known = 0;
   for (const auto& [partition, ranges] : found)
     for (const auto& [keyspace, tally] : core_.partitions.tally.of(partition))
       if (core_.partitions.map->keyspace(keyspace) == nullptr) known += tally.all().bytes;
-  const size_t partitions = found.size();
-  list_page(std::make_shared<Removal>(
-      Removal{std::move(found), std::move(done), partitions, known < budget ? budget : 0}));
+  return known < budget ? budget : 0;
 }
 
-void DroppedKeyspaces::list_page(const RemovalPointer& removal) {
-  if (core_.store.stopping) return;
-  if (removal->left.empty() || removal->has_failed || removal->budget_bytes <= 0 ||
-      core_.store.engine.uses_reserved_segments()) {
-    const Status dropped = drop_ranges(std::move(removal->left));
-    if (dropped)
-      core_.environment.log.info("dropped_keyspaces_removed",
-                                 {{"partitions", removal->partitions}});
-    return removal->done(dropped);
+struct DroppedKeyspaces::KeyPage {
+  std::vector<std::string> keys;
+
+  bool is_full() const { return keys.size() == thresholds.removal_page_keys; }
+  Result<bool> visit(BytesView key, BytesView) {
+    keys.emplace_back(key);
+    return !is_full();
   }
-  const auto keys = std::make_shared<std::vector<std::string>>();
-  RangeWalk walk;
-  walk.range = removal->left.begin()->second.front();
-  if (!removal->resumes_at.empty()) walk.range.from = removal->resumes_at;
-  walk.slice_keys = thresholds.removal_page_keys;
-  walk.visit = [keys](BytesView key, BytesView) -> Result<bool> {
-    keys->emplace_back(key);
-    return keys->size() < thresholds.removal_page_keys;
-  };
-  walk.paused = [this, removal, keys](bool ended, const Status& walked) {
-    removal->has_failed |= !walked;
-    if (ended) remove_page(removal, *keys);
-    return true;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
-}
+};
 
-void DroppedKeyspaces::remove_page(const RemovalPointer& removal,
-                                   const std::vector<std::string>& keys) {
-  removal->resumes_at = keys.size() == thresholds.removal_page_keys ? key_after(keys.back()) : "";
-  removal->open_steps = keys.size() + 1;  // One is for this loop, so that the page ends only once.
-  for (const std::string& key : keys) {
-    const auto step = [this, removal, key](const Result<Lookup>& found) {
-      removal->has_failed |= !remove_key(removal.get(), key, found);
-      end_step(removal);
-    };
-    if (!core_.turns.run(key, step)) step(fail(ErrorKind::busy, "too many keys wait for the disk"));
+/// Lists and removes one page of keys after another, and takes each emptied range out of `left`.
+/// It ends early after a failure, when its budget is used up, or when the log runs out of space.
+Task<> DroppedKeyspaces::remove_keys(Records* left) {
+  int64_t budget_bytes = budget_for_keys(*left);
+  std::string resumes_at;  // Within the first range.
+  while (!left->empty() && budget_bytes > 0 && !core_.store.engine.uses_reserved_segments()) {
+    std::vector<KeyRange>& ranges = left->begin()->second;
+    KeyRange rest = ranges.front();
+    if (!resumes_at.empty()) rest.from = resumes_at;
+    KeyPage page;
+    const WalkResult walked = co_await core_.store.walk(
+        {.range = rest, .slice_keys = thresholds.removal_page_keys}, &page);
+    std::vector<Task<bool>> removals;
+    for (const std::string& key : page.keys) removals.push_back(remove_key(key, &budget_bytes));
+    bool has_failed = !walked.status;
+    for (Task<bool>& removal : removals) has_failed |= !co_await removal;
+    co_await wait_for_log_and_room();
+    co_await halt_if_stopping();
+    if (has_failed) co_return;
+    resumes_at = page.is_full() ? key_after(page.keys.back()) : "";
+    if (!page.is_full()) ranges.erase(ranges.begin());
+    if (ranges.empty()) left->erase(left->begin());
   }
-  end_step(removal);
 }
 
-Status DroppedKeyspaces::remove_key(Removal* removal, const std::string& key,
-                                    const Result<Lookup>& found) {
-  if (!found) return fail(found.error());
-  if (!found->value) return {};
-  KV_ASSIGN(const StoredRecord stored, decode_stored_record(*found->value));
-  removal->budget_bytes -= static_cast<int64_t>(key.size() + found->value->size());
-  return core_.replace_record(key, stored, found->value->size(), nullptr);
+/// Waits for the key's turn, and removes its record. Returns false after a failure.
+Task<bool> DroppedKeyspaces::remove_key(const std::string& key, int64_t* budget_bytes) {
+  const Result<Lookup> found = co_await core_.turns.take(key);
+  if (!found || !found->value) co_return found.has_value();
+  const Result<StoredRecord> stored = decode_stored_record(*found->value);
+  if (!stored) co_return false;
+  *budget_bytes -= static_cast<int64_t>(key.size() + found->value->size());
+  co_return core_.replace_record(key, *stored, found->value->size(), nullptr).has_value();
 }
 
-/// The next page waits for the log and for room, as a client's write would.
-void DroppedKeyspaces::end_step(const RemovalPointer& removal) {
-  if (--removal->open_steps > 0) return;
-  if (removal->resumes_at.empty() && !removal->has_failed) {
-    std::vector<KeyRange>& ranges = removal->left.begin()->second;
-    ranges.erase(ranges.begin());
-    if (ranges.empty()) removal->left.erase(removal->left.begin());
-  }
-  core_.store.durable.when_all_durable([this, removal](const Status&) {
-    const auto next = [this, removal] { list_page(removal); };
-    WriteGate& gate = core_.store.write_gate;
-    if (gate.is_open() || !gate.wait(core_.now() + limits::repair_request_time, next)) next();
-  });
+/// Waits as a client's write would. If the log has failed, the next write reports that.
+Task<> DroppedKeyspaces::wait_for_log_and_room() {
+  (void)co_await core_.store.durable.all_durable();
+  WriteGate& gate = core_.store.write_gate;
+  Completion<> room;
+  if (!gate.is_open() && gate.wait(core_.now() + limits::repair_request_time, room.callback()))
+    co_await room;
 }
 
 Status DroppedKeyspaces::drop_ranges(Records found) {

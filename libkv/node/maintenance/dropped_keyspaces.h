@@ -13,11 +13,7 @@
 // Lives on the loop's thread, and searches on Lane::read.
 #pragma once
 
-#include <functional>
 #include <map>
-#include <memory>
-#include <set>
-#include <utility>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -32,32 +28,29 @@ class DroppedKeyspaces {
   void look();
   /// Takes up again what failed.
   void on_time(Instant now);
-  bool is_pending() const { return running_ || again_at_ != Instant::max(); }
-  bool is_running() const { return running_; }
+  bool is_pending() const { return is_running() || again_at_ != Instant::max(); }
+  bool is_running() const { return !news_.is_awaited(); }
 
  private:
   using Records = std::map<PartitionKey, std::vector<KeyRange>>;
-  using Hints = std::map<std::pair<PartitionKey, KeyspaceId>, HintTally::Amount>;
-  void find_hints();
-  Status remove_hints(const Hints& found);
-  void find_records(std::vector<PartitionKey> partitions);
-  struct Removal;
-  using RemovalPointer = std::shared_ptr<Removal>;
-  void begin_removal(Records found, std::function<void(const Status&)> done);
-  void list_page(const RemovalPointer& removal);
-  void remove_page(const RemovalPointer& removal, const std::vector<std::string>& keys);
-  Status remove_key(Removal* removal, const std::string& key, const Result<Lookup>& found);
-  void end_step(const RemovalPointer& removal);
+  struct HintCounter;
+  struct KeyPage;
+  Task<> run();
+  Task<> wait_to_retry(const Error& why);
+  Task<> halt_if_stopping();
+  Task<Status> remove_hints();
+  Task<Status> remove_records(std::vector<PartitionKey> partitions);
+  int64_t budget_for_keys(const Records& found) const;
+  Task<> remove_keys(Records* left);
+  Task<bool> remove_key(const std::string& key, int64_t* budget_bytes);
+  Task<> wait_for_log_and_room();
   Status drop_ranges(Records found);
   Status remove_from(const PartitionKey& partition, std::vector<KeyRange> ranges);
-  void finish(const Status& status);
 
   ReplicaCore& core_;
-  std::vector<KeyspaceId> dropped_;  // The map's list that the next two refer to.
-  bool hints_are_removed_ = false;
-  std::set<PartitionKey> cleared_;
-  bool running_ = false;
   Instant again_at_ = Instant::max();
+  Wakeup<> news_;  // A map has come, or a retry is due.
+  Task<> task_ = run();
 };
 
 }  // namespace kv

@@ -39,7 +39,7 @@ class HeldKeys {
   }
 
  private:
-  const uint64_t salt_;
+  uint64_t salt_;
   std::vector<std::pair<uint64_t, uint32_t>> places_;  ///< By their hashes.
   std::vector<bool> is_met_;
 };

@@ -8,7 +8,6 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/node_limits.h"
-#include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
@@ -24,7 +23,7 @@ struct HintAnswers::Listing {
   UnreadableHints unreadable;
   bool more = false;
 
-  bool visit(BytesView key, BytesView value) {
+  Result<bool> visit(BytesView key, BytesView value) {
     auto row = decode_hint_row(key, value);
     // One that rots must not keep the others from their owners.
     if (!row) return unreadable.pass_over(key, row.error());
@@ -62,86 +61,65 @@ Answer HintAnswers::first_key(const msg::HintList& request, std::string* key) co
 }
 
 void HintAnswers::on(Asker asker, const msg::HintList& request, Instant deadline) {
-  RangeWalk walk;
-  walk.range = space_range(Space::hint);
-  Answer answer = first_key(request, &walk.range.from);
+  KeyRange range = space_range(Space::hint);
+  Answer answer = first_key(request, &range.from);
   if (answer == Answer::ok && core_.walks >= limits::range_walks_max) answer = Answer::busy;
   if (answer != Answer::ok) {
     return core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
   }
-  auto listing = std::make_shared<Listing>();
-  listing->map = core_.partitions.map;
-  listing->owner = request.owner;
-  listing->records_max = thresholds.hint_page_keys;
+  core_.requests.add(list(asker, request, std::move(range), deadline));
+}
+
+/// Reads a page of hints until the deadline, reports those that cannot be read, and answers.
+Task<> HintAnswers::list(Asker asker, msg::HintList request, KeyRange range, Instant deadline) {
+  Listing listing;
+  listing.map = core_.partitions.map;
+  listing.owner = request.owner;
+  listing.records_max = thresholds.hint_page_keys;
   if (request.records_max > 0) {
-    listing->records_max = std::min<size_t>(listing->records_max, request.records_max);
+    listing.records_max = std::min<size_t>(listing.records_max, request.records_max);
   }
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [listing](BytesView key, BytesView value) { return listing->visit(key, value); };
-  walk.damaged = [listing](const Error& error, const auto&) {
-    listing->unreadable.blocks.push_back(error);
-  };
+  const uint64_t version = core_.partitions.hint_tally.version();
+  RangeWalk walk(core_.store.engine, core_.store.tasks,
+                 {.range = std::move(range), .skips_damage = true});
   ++core_.walks;
-  walk.paused = [this, asker, request, listing, deadline,
-                 version = core_.partitions.hint_tally.version()](bool ended,
-                                                                  const Status& status) {
-    const bool is_late = core_.now() >= deadline;
-    if (!ended && !is_late) return true;
-    --core_.walks;
-    core_.on_unreadable_hints(listing->unreadable);
-    msg::HintsListed told = answer_to(request, is_late ? Answer::late : Answer::ok, core_.epoch());
-    if (!status) told.answer = answer_of(status.error());
-    if (told.answer == Answer::ok) {
-      told.hints = std::move(listing->hints);
-      told.more = listing->more;
-      told.clients = core_.clients.per_second();
-      told.version = version;
-    }
-    core_.answers.answer(asker, told);
-    return false;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+  do {
+    co_await walk.read_slice(&listing);
+  } while (walk.has_more() && core_.now() < deadline);
+  --core_.walks;
+  const bool is_late = core_.now() >= deadline;
+  listing.unreadable.blocks = std::move(walk.result().damage);
+  core_.on_unreadable_hints(listing.unreadable);
+  msg::HintsListed told = answer_to(request, is_late ? Answer::late : Answer::ok, core_.epoch());
+  if (!walk.result().status) told.answer = answer_of(walk.result().status.error());
+  if (told.answer == Answer::ok) {
+    told.hints = std::move(listing.hints);
+    told.more = listing.more;
+    told.clients = core_.clients.per_second();
+    told.version = version;
+  }
+  core_.answers.answer(asker, told);
 }
 
 // Striking.
 
-struct HintAnswers::Striking {
-  Asker asker;
-  msg::HintStrikes request;
-  msg::Done answer;
-  size_t missing = 0;
-};
-
 void HintAnswers::on(Asker asker, const msg::HintStrikes& request, Instant) {
-  auto striking = std::make_shared<Striking>();
-  striking->asker = asker;
-  striking->request = request;
-  striking->answer = answer_to(request, Answer::ok, core_.epoch());
-  striking->missing = request.strikes.size() + 1;  // One for this loop, so that it ends only once.
-  for (const msg::HintStrike& strike : request.strikes) {
-    const Answer answer = begin_strike(striking, strike);
-    if (answer != Answer::ok) finish_one(striking, answer);
-  }
-  finish_one(striking, Answer::ok);
+  std::vector<Task<Answer>> strikes;
+  for (const msg::HintStrike& strike : request.strikes)
+    strikes.push_back(strike_in_turn(request.epoch, strike));
+  core_.requests.add(core_.answer_after(asker, request.id, std::move(strikes)));
 }
 
-Answer HintAnswers::begin_strike(const std::shared_ptr<Striking>& striking,
-                                 const msg::HintStrike& strike) {
+/// Waits for the hint's turn, checks that its owners have not changed meanwhile, and strikes one.
+Task<Answer> HintAnswers::strike_in_turn(Epoch epoch, msg::HintStrike strike) {
   Placed placed;
-  const Epoch epoch = striking->request.epoch;
-  const Answer answer = core_.partitions.place(epoch, strike.keyspace, strike.key.view(), &placed);
-  if (answer != Answer::ok) return answer;
+  Answer answer = core_.partitions.place(epoch, strike.keyspace, strike.key.view(), &placed);
+  if (answer != Answer::ok) co_return answer;
   const std::string key =
       record_key(Space::hint, placed.partition, strike.keyspace, strike.key.view());
-  const auto step = [this, striking, strike, key](const Result<Lookup>& found) {
-    // The owners may have changed while the key was parked.
-    Placed now;
-    Answer struck =
-        core_.partitions.place(striking->request.epoch, strike.keyspace, strike.key.view(), &now);
-    if (struck == Answer::ok) struck = strike_one(now.partition, key, strike, found);
-    finish_one(striking, struck);
-  };
-  return core_.turns.run(key, step) ? Answer::ok : Answer::busy;
+  const Result<Lookup> found = co_await core_.turns.take(key);
+  answer = core_.partitions.place(epoch, strike.keyspace, strike.key.view(), &placed);
+  co_return answer == Answer::ok ? strike_one(placed.partition, key, strike, found) : answer;
 }
 
 Answer HintAnswers::strike_one(const PartitionKey& partition, const std::string& key,
@@ -176,16 +154,6 @@ Answer HintAnswers::strike_one(const PartitionKey& partition, const std::string&
   core_.partitions.hint_tally.changed(partition, found->value->size(), bytes_after);
   ++core_.counters.hints_struck;
   return Answer::ok;
-}
-
-void HintAnswers::finish_one(const std::shared_ptr<Striking>& striking, Answer answer) {
-  if (answer != Answer::ok) striking->answer.answer = answer;
-  if (--striking->missing > 0) return;
-  striking->answer.epoch = core_.epoch();
-  core_.store.durable.when_all_durable([this, striking](const Status& durable) {
-    if (!durable) striking->answer.answer = Answer::io;
-    core_.answers.answer(striking->asker, striking->answer);
-  });
 }
 
 }  // namespace kv

@@ -5,8 +5,6 @@
 // while it was delivered, and is delivered again. Lives on the loop's thread.
 #pragma once
 
-#include <memory>
-
 #include "libkv/node/core/replica_core.h"
 
 namespace kv {
@@ -24,12 +22,11 @@ class HintAnswers {
 
  private:
   struct Listing;
-  struct Striking;
   Answer first_key(const msg::HintList& request, std::string* key) const;
-  Answer begin_strike(const std::shared_ptr<Striking>& striking, const msg::HintStrike& strike);
+  Task<> list(Asker asker, msg::HintList request, KeyRange range, Instant deadline);
+  Task<Answer> strike_in_turn(Epoch epoch, msg::HintStrike strike);
   Answer strike_one(const PartitionKey& partition, const std::string& key,
                     const msg::HintStrike& strike, const Result<Lookup>& found);
-  void finish_one(const std::shared_ptr<Striking>& striking, Answer answer);
 
   ReplicaCore& core_;
 };

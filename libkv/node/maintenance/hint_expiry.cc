@@ -1,13 +1,11 @@
 #include "libkv/node/maintenance/hint_expiry.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "libkv/base/thresholds.h"
 #include "libkv/model/value_strip.h"
 #include "libkv/node/formats/key_layout.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
@@ -20,10 +18,22 @@ constexpr Duration kHintWalkRestMin = 5s;
 }  // namespace
 
 struct HintExpiry::Page {
-  std::vector<std::string> dead;           ///< Their keys in the engine.
+  WallTime dead_by;
+  std::vector<std::string> dead = {};      ///< Their keys in the engine.
   WallTime next_expiry = WallTime::max();  ///< Of the other hints.
-  bool more = false;
-  size_t missing = 0;
+
+  bool is_full() const { return dead.size() == thresholds.promoted_hints; }
+  Result<bool> visit(BytesView key, BytesView value) {
+    // The listing for kv-repair reports hints that cannot be read.
+    const auto row = decode_hint_row(key, value);
+    const WallTime expiry = row ? strippable_at(row->hint.stored.record) : WallTime::max();
+    if (expiry <= dead_by) {
+      dead.emplace_back(key);
+    } else {
+      next_expiry = std::min(next_expiry, expiry);
+    }
+    return !is_full();
+  }
 };
 
 bool HintExpiry::is_due() const {
@@ -34,58 +44,37 @@ bool HintExpiry::is_due() const {
 
 void HintExpiry::on_time(WallTime dead_by) {
   dead_by_ = dead_by;
-  if (began_ || !is_due() || core_.now() < rest_until_) return;
-  began_ = core_.now();
-  core_.partitions.hint_tally.forget_expiries();
-  begin_page(space_range(Space::hint).from);
+  if (walk_.size() == 0 && is_due() && core_.now() >= rest_until_) walk_.add(strip_all());
 }
 
 bool HintExpiry::hurry() {
   if (ended_ && core_.now() - *ended_ < kHintWalkRestMin) return false;
   rest_until_ = {};
-  return began_ || is_due();
+  return walk_.size() > 0 || is_due();
 }
 
-void HintExpiry::begin_page(std::string from) {
-  auto page = std::make_shared<Page>();
-  RangeWalk walk;
-  walk.range = space_range(Space::hint);
-  walk.range.from = std::move(from);
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [page, dead_by = dead_by_](BytesView key, BytesView value) -> Result<bool> {
-    // The listing for kv-repair reports hints that cannot be read.
-    const auto row = decode_hint_row(key, value);
-    const WallTime expiry = row ? strippable_at(row->hint.stored.record) : WallTime::max();
-    if (expiry <= dead_by) {
-      page->dead.emplace_back(key);
-    } else {
-      page->next_expiry = std::min(page->next_expiry, expiry);
-    }
-    page->more = page->dead.size() == thresholds.promoted_hints;
-    return !page->more;
-  };
-  walk.damaged = [](const Error&, const auto&) {};
-  walk.paused = [this, page](bool ended, const Status& status) {
-    if (!ended) return true;
-    core_.partitions.hint_tally.note_expiry(status ? page->next_expiry : dead_by_);
-    strip_page(page);
-    return false;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
-}
-
-void HintExpiry::strip_page(const std::shared_ptr<Page>& page) {
-  page->missing = page->dead.size() + 1;  // One for this loop, so that it ends only once.
-  const auto end = [this, page](bool is_done) {
-    if (!is_done) core_.partitions.hint_tally.note_expiry(dead_by_);
-    end_key(page);
-  };
-  for (const std::string& key : page->dead) {
-    const bool is_taken = core_.turns.run(
-        key, [this, key, end](const Result<Lookup>& found) { end(strip(key, found)); });
-    if (!is_taken) end(false);
+/// Lists a page of dead hints, strips them, and goes on to the next page. It then sets the rest.
+Task<> HintExpiry::strip_all() {
+  const Instant began = core_.now();
+  core_.partitions.hint_tally.forget_expiries();
+  for (KeyRange range = space_range(Space::hint);;) {
+    Page page{dead_by_};
+    const WalkResult walked =
+        co_await core_.store.walk({.range = range, .skips_damage = true}, &page);
+    core_.partitions.hint_tally.note_expiry(walked.status ? page.next_expiry : dead_by_);
+    std::vector<Task<>> strips;
+    for (const std::string& key : page.dead) strips.push_back(strip_in_turn(key));
+    for (Task<>& each : strips) co_await each;
+    if (!page.is_full() || core_.store.stopping) break;
+    range.from = key_after(page.dead.back());
   }
-  end_key(page);
+  ended_ = core_.now();
+  rest_until_ = *ended_ + std::max(kHintWalkRestMin, kHintWalkRestFactor * (*ended_ - began));
+}
+
+Task<> HintExpiry::strip_in_turn(const std::string& key) {
+  const Result<Lookup> found = co_await core_.turns.take(key);
+  if (!strip(key, found)) core_.partitions.hint_tally.note_expiry(dead_by_);
 }
 
 /// Returns false if a later walk must try again.
@@ -104,14 +93,6 @@ bool HintExpiry::strip(const std::string& key, const Result<Lookup>& found) {
   core_.partitions.hint_tally.changed(*partition, found->value->size(), bytes.size());
   ++core_.counters.values_stripped;
   return true;
-}
-
-void HintExpiry::end_key(const std::shared_ptr<Page>& page) {
-  if (--page->missing > 0) return;
-  if (page->more && !core_.store.stopping) return begin_page(key_after(page->dead.back()));
-  ended_ = core_.now();
-  const Duration took = *ended_ - *std::exchange(began_, std::nullopt);
-  rest_until_ = *ended_ + std::max(kHintWalkRestMin, kHintWalkRestFactor * took);
 }
 
 }  // namespace kv

@@ -5,7 +5,6 @@
 // dead, page by page, and notes when the next one is due. Lives on the loop's thread.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -25,16 +24,15 @@ class HintExpiry {
  private:
   struct Page;
   bool is_due() const;
-  void begin_page(std::string from);
-  void strip_page(const std::shared_ptr<Page>& page);
+  Task<> strip_all();
+  Task<> strip_in_turn(const std::string& key);
   bool strip(const std::string& key, const Result<Lookup>& found);
-  void end_key(const std::shared_ptr<Page>& page);
 
   ReplicaCore& core_;
   WallTime dead_by_{};
-  std::optional<Instant> began_;  // Of the walk that is running.
   std::optional<Instant> ended_;  // Of the last walk.
   Instant rest_until_{};
+  TaskGroup walk_;  // It has at most one task.
 };
 
 }  // namespace kv

@@ -5,12 +5,11 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/node_limits.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
 void HintPromotion::look() {
-  if (!core_.partitions.map || !core_.partitions.hint_tally.is_counted() || running_ ||
+  if (!core_.partitions.map || !core_.partitions.hint_tally.is_counted() || task_.size() > 0 ||
       core_.store.stopping)
     return;
   look_again_ = core_.now() + limits::promotion_retry_interval;
@@ -19,87 +18,70 @@ void HintPromotion::look() {
     return row != nullptr && is_slot(*row, core_.partitions.member);
   };
   std::erase_if(done_, [&](const PartitionKey& partition) { return !owns(partition); });
-  waiting_.clear();
-  for (const PartitionKey& partition : core_.partitions.hint_tally.partitions()) {
-    if (owns(partition) && done_.count(partition) == 0) waiting_.push_back(partition);
-  }
-  begin_next();
+  std::vector<PartitionKey> due = core_.partitions.hint_tally.partitions();
+  std::erase_if(due, [&](const PartitionKey& each) { return !owns(each) || done_.contains(each); });
+  task_.add(promote_all(std::move(due)));
 }
 
 void HintPromotion::on_time(Instant now) {
   if (now >= look_again_) look();
 }
 
-void HintPromotion::begin_next() {
-  running_ = !waiting_.empty();
-  if (!running_) return;
-  const PartitionKey partition = waiting_.front();
-  waiting_.pop_front();
-  begin_page(partition, partition_range(Space::hint, partition).from);
-}
-
-void HintPromotion::begin_page(const PartitionKey& partition, std::string from) {
-  auto page = std::make_shared<Page>();
-  page->partition = partition;
-  RangeWalk walk;
-  walk.range = partition_range(Space::hint, partition);
-  walk.range.from = std::move(from);
-  walk.slice_keys = thresholds.promoted_hints + 1;
-  walk.visit = [page](BytesView key, BytesView value) -> Result<bool> {
-    page->more = page->found.size() == thresholds.promoted_hints;
-    if (page->more) return false;
-    auto row = decode_hint_row(key, value);
-    if (!row) return page->unreadable.pass_over(key, row.error());
-    page->found.push_back(std::move(*row));
-    page->last_key = std::string(key);
-    return true;
-  };
-  walk.damaged = [page](const Error& error, const auto&) {
-    page->unreadable.blocks.push_back(error);
-  };
-  walk.paused = [this, page](bool ended, const Status& status) {
-    if (!ended) return true;
-    page->failed = !status;
-    core_.on_unreadable_hints(page->unreadable);
-    take_page(page);
-    return false;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
-}
-
-void HintPromotion::take_page(const std::shared_ptr<Page>& page) {
-  page->missing = page->found.size() + 1;  // One for this loop, so that it ends only once.
-  for (const HintRow& found : page->found) {
-    if (core_.partitions.map->keyspace(found.keyspace) == nullptr) {
-      taken_one(page, Answer::not_found);
-      continue;
+Task<> HintPromotion::promote_all(std::vector<PartitionKey> partitions) {
+  for (const PartitionKey& partition : partitions) {
+    if (co_await promote_partition(partition)) {
+      done_.insert(partition);
+    } else {
+      core_.environment.log.warning("hints_not_taken_over", {{"placement", partition.placement},
+                                                             {"partition", partition.partition}});
     }
-    writes_.take_over(page->partition, found.keyspace, found.name, found.hint,
-                      [this, page](Answer answer) {
-                        if (answer == Answer::ok) ++core_.counters.hints_promoted;
-                        taken_one(page, answer);
-                      });
   }
-  taken_one(page, Answer::ok);
 }
 
-void HintPromotion::taken_one(const std::shared_ptr<Page>& page, Answer answer) {
-  // One of an earlier purge round, or of a dropped keyspace, is not merged here, nor will it be
-  // anywhere else.
-  const bool is_void = answer == Answer::stale_round || answer == Answer::not_found;
-  if (answer != Answer::ok && !is_void) page->failed = true;
-  if (--page->missing > 0) return;
-  if (!page->failed && page->more) {
-    return begin_page(page->partition, key_after(page->last_key));
+struct HintPromotion::Page {
+  std::vector<HintRow> rows;
+  UnreadableHints unreadable;
+  std::string last_key;
+  bool more = false;
+
+  Result<bool> visit(BytesView key, BytesView value) {
+    more = rows.size() == thresholds.promoted_hints;
+    if (more) return false;
+    auto row = decode_hint_row(key, value);
+    if (!row) return unreadable.pass_over(key, row.error());
+    rows.push_back(std::move(*row));
+    last_key = key;
+    return true;
   }
-  if (page->failed) {
-    core_.environment.log.warning(
-        "hints_not_taken_over",
-        {{"placement", page->partition.placement}, {"partition", page->partition.partition}});
-  } else {
-    done_.insert(page->partition);
+};
+
+/// Reads a page of hints, merges them all, and goes on to the next page. Returns false after the
+/// first page that has a failure.
+Task<bool> HintPromotion::promote_partition(PartitionKey partition) {
+  for (KeyRange range = partition_range(Space::hint, partition);;) {
+    Page page;
+    const WalkResult walked = co_await core_.store.walk(
+        {.range = range, .slice_keys = thresholds.promoted_hints + 1, .skips_damage = true}, &page);
+    page.unreadable.blocks = walked.damage;
+    core_.on_unreadable_hints(page.unreadable);
+    std::vector<Task<bool>> merges;
+    for (const HintRow& row : page.rows) merges.push_back(promote_hint(partition, row));
+    bool has_failed = !walked.status;
+    for (Task<bool>& each : merges) has_failed |= !co_await each;
+    if (has_failed || !page.more) co_return !has_failed;
+    range.from = key_after(page.last_key);
   }
-  begin_next();
+}
+
+/// Returns false after a failure. A hint of an earlier purge round, or of a dropped keyspace, is no
+/// failure: it is not merged here, nor will it be anywhere else.
+Task<bool> HintPromotion::promote_hint(PartitionKey partition, const HintRow& row) {
+  if (core_.partitions.map->keyspace(row.keyspace) == nullptr) co_return true;
+  Completion<Answer> merged;
+  writes_.take_over(partition, row.keyspace, row.name, row.hint, merged.callback());
+  const Answer answer = co_await merged;
+  if (answer == Answer::ok) ++core_.counters.hints_promoted;
+  co_return answer == Answer::ok || answer == Answer::stale_round || answer == Answer::not_found;
 }
 
 }  // namespace kv

@@ -7,10 +7,7 @@
 // so that after a restart it is simply done again. Lives on the loop's thread.
 #pragma once
 
-#include <deque>
-#include <memory>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -28,26 +25,16 @@ class HintPromotion {
   void on_time(Instant now);
 
  private:
-  struct Page {
-    PartitionKey partition;
-    std::vector<HintRow> found;
-    UnreadableHints unreadable;
-    std::string last_key;
-    bool more = false;
-    size_t missing = 0;
-    bool failed = false;
-  };
-  void begin_next();
-  void begin_page(const PartitionKey& partition, std::string from);
-  void take_page(const std::shared_ptr<Page>& page);
-  void taken_one(const std::shared_ptr<Page>& page, Answer answer);
+  struct Page;
+  Task<> promote_all(std::vector<PartitionKey> partitions);
+  Task<bool> promote_partition(PartitionKey partition);
+  Task<bool> promote_hint(PartitionKey partition, const HintRow& row);
 
   ReplicaCore& core_;
   Writes& writes_;
-  std::set<PartitionKey> done_;       // Since it became a slot.
-  std::deque<PartitionKey> waiting_;  // Found by look().
-  bool running_ = false;
+  std::set<PartitionKey> done_;  // Since it became a slot.
   Instant look_again_{};
+  TaskGroup task_;  // It has at most one task.
 };
 
 }  // namespace kv

@@ -1,15 +1,12 @@
 #include "libkv/node/maintenance/key_listing.h"
 
-#include <memory>
 #include <utility>
 #include <vector>
 
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/model/value_strip.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
@@ -17,16 +14,9 @@ namespace {
 
 struct Listed {
   KeyListing listing;
-  std::vector<msg::KeyDigest> keys;
-  std::vector<msg::KeyAge> unlike;  // In place of `keys`, where the asker told what it holds.
-  std::vector<msg::KeyName> to_agree;
-  bool more = false;
-  std::vector<msg::Gap> gaps = {};
+  msg::LeafKeysTold told;
   uint64_t walked_bytes = 0;
-  msg::KeyName end = {};
-  std::vector<uint32_t> to_agree_bytes = {};
   bool is_last_to_agree = false;
-  size_t ranges_begun = 0;
 
   Result<bool> visit(BytesView bytes, BytesView value) {
     const auto parsed = parse_record_key(bytes);
@@ -37,8 +27,8 @@ struct Listed {
     }
     walked_bytes += bytes.size() + value.size();
     if (listing.walk_bytes_max == 0 || walked_bytes < listing.walk_bytes_max) return true;
-    more = true;
-    end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
+    told.more = true;
+    told.end = {parsed->keyspace, SharedBytes::copy_of(parsed->name)};
     return false;
   }
 
@@ -49,23 +39,23 @@ struct Listed {
     if (verdict == skip) return true;
     const Hash128 digest = verdict == agree ? Hash128() : digest_of(stored.record);
     if (listing.held && listing.held->meet(parsed->keyspace, parsed->name, digest)) return true;
-    more = keys.size() + unlike.size() + to_agree.size() == listing.keys_max;
-    if (more) {
-      if (is_last_to_agree) end = to_agree.back();
+    told.more = told.keys.size() + told.unlike.size() + told.to_agree.size() == listing.keys_max;
+    if (told.more) {
+      if (is_last_to_agree) told.end = told.to_agree.back();
       return false;
     }
     is_last_to_agree = verdict == agree;
     SharedBytes key = SharedBytes::copy_of(parsed->name);
     if (verdict == agree) {
-      to_agree.push_back({parsed->keyspace, std::move(key)});
-      to_agree_bytes.push_back(static_cast<uint32_t>(value.size()));
+      told.to_agree.push_back({parsed->keyspace, std::move(key)});
+      told.to_agree_bytes.push_back(static_cast<uint32_t>(value.size()));
     } else if (listing.held) {
-      unlike.push_back({parsed->keyspace, std::move(key), stored.record.newest_timestamp()});
+      told.unlike.push_back({parsed->keyspace, std::move(key), stored.record.newest_timestamp()});
     } else {
-      keys.push_back({parsed->keyspace, std::move(key),
-                      verdict == trim    ? trim_digest(digest)
-                      : verdict == strip ? strip_digest(digest)
-                                         : digest});
+      told.keys.push_back({parsed->keyspace, std::move(key),
+                           verdict == trim    ? trim_digest(digest)
+                           : verdict == strip ? strip_digest(digest)
+                                              : digest});
     }
     return true;
   }
@@ -88,69 +78,66 @@ void describe_copy(const PartitionStates& states, const PartitionKey& partition,
   told->in_doubt = states.in_doubt;
 }
 
-void walk_next_range(ReplicaCore& core, const std::shared_ptr<Listed>& listed, Epoch epoch) {
-  RangeWalk walk;
-  walk.range = listed->listing.ranges[listed->ranges_begun++];
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [listed](BytesView key, BytesView value) { return listed->visit(key, value); };
-  if (listed->listing.salvages) {
-    walk.damaged = [listed](const Error&, const std::optional<KeyRange>& keys) {
-      const KeyRange range = keys.value_or(partition_range(Space::own, *listed->listing.salvages));
-      listed->gaps.push_back({range.from, range.to, true});
-    };
-  }
+/// Walks over one range, until the page is full or the deadline has passed.
+Task<Status> list_range(ReplicaCore& core, KeyRange range, Listed* listed) {
+  const std::optional<PartitionKey> salvages = listed->listing.salvages;
+  RangeWalk walk(core.store.engine, core.store.tasks,
+                 {.range = std::move(range), .skips_damage = salvages.has_value()});
   ++core.walks;
-  walk.paused = [&core, listed, epoch](bool ended, const Status& status) {
-    const KeyListing& asked = listed->listing;
-    const bool is_late = core.now() >= asked.deadline;
-    if (!ended && !is_late) return true;
-    --core.walks;
-    if (status && !is_late && !listed->more && listed->ranges_begun < asked.ranges.size()) {
-      walk_next_range(core, listed, epoch);
-      return false;
-    }
-    msg::LeafKeysTold told = empty(asked.id, Answer::ok, epoch);
+  do {
+    co_await walk.read_slice(listed);
+  } while (walk.has_more() && core.now() < listed->listing.deadline);
+  --core.walks;
+  for (const std::optional<KeyRange>& keys : walk.result().damaged_keys) {
+    const KeyRange gap = keys.value_or(partition_range(Space::own, *salvages));
+    listed->told.gaps.push_back({gap.from, gap.to, true});
+  }
+  co_return walk.result().status;
+}
+
+/// Lists one range after another until the page is full, and returns the answer.
+Task<msg::LeafKeysTold> list_page(ReplicaCore& core, KeyListing listing) {
+  const Epoch epoch = core.epoch();
+  const std::vector<KeyRange> ranges = std::move(listing.ranges);
+  Listed listed{std::move(listing), {}};
+  const KeyListing& asked = listed.listing;
+  msg::LeafKeysTold& told = listed.told;
+  told = empty(asked.id, Answer::ok, epoch);
+  for (const KeyRange& range : ranges) {
+    const Status status = co_await list_range(core, range, &listed);
     if (!status) {
-      if (const auto partition = partition_of_key(asked.ranges.front().from))
+      if (const auto partition = partition_of_key(ranges.front().from))
         core.note_unread(*partition, status.error());
-      told.answer = answer_of(status.error());
-    } else if (is_late) {
-      told.answer = Answer::late;
-    } else {
-      told.keys = std::move(listed->keys);
-      told.more = listed->more;
-      told.end = listed->end;
-      told.to_agree = std::move(listed->to_agree);
-      told.to_agree_bytes = std::move(listed->to_agree_bytes);
-      told.compared = asked.held.has_value();
-      if (asked.held) told.lacked = asked.held->not_met();
-      told.unlike = std::move(listed->unlike);
-      told.clients = core.clients.per_second();
-      told.gaps = std::move(listed->gaps);
-      if (asked.salvages) {
-        if (!told.gaps.empty()) core.store.leaves.doubt(*asked.salvages);
-        describe_copy(core.partitions, *asked.salvages, &told);
-      }
-      if (!told.more && asked.ended) asked.ended();
+      co_return empty(asked.id, answer_of(status.error()), epoch);
     }
-    if (asked.judge && KV_PLANTED(list_before_sync)) {
-      core.answers.answer(asked.asker, told);
-      return false;
-    }
-    core.store.durable.when_all_durable(
-        [&core, asker = asked.asker, told = std::move(told)](const Status& durable) {
-          core.answers.answer(asker, durable ? told : empty(told.id, Answer::io, told.epoch));
-        });
-    return false;
-  };
-  begin_walk(core.store.engine, core.store.tasks, std::move(walk));
+    if (core.now() >= asked.deadline) co_return empty(asked.id, Answer::late, epoch);
+    if (told.more) break;
+  }
+  told.compared = asked.held.has_value();
+  if (asked.held) told.lacked = asked.held->not_met();
+  told.clients = core.clients.per_second();
+  if (asked.salvages) {
+    if (!told.gaps.empty()) core.store.leaves.doubt(*asked.salvages);
+    describe_copy(core.partitions, *asked.salvages, &told);
+  }
+  if (!told.more && asked.ended) asked.ended();
+  co_return std::move(told);
+}
+
+/// Lists a page, waits until all that it shows is durable, and answers.
+Task<> serve_listing(ReplicaCore& core, KeyListing listing) {
+  const Asker asker = listing.asker;
+  const bool skips_sync = listing.judge && KV_PLANTED(list_before_sync);
+  const msg::LeafKeysTold told = co_await list_page(core, std::move(listing));
+  if (skips_sync) co_return core.answers.answer(asker, told);
+  const Status durable = co_await core.store.durable.all_durable();
+  core.answers.answer(asker, durable ? told : empty(told.id, Answer::io, told.epoch));
 }
 
 }  // namespace
 
 void list_keys(ReplicaCore& core, KeyListing listing) {
-  walk_next_range(core, std::make_shared<Listed>(Listed{std::move(listing), {}, {}, {}, false}),
-                  core.epoch());
+  core.requests.add(serve_listing(core, std::move(listing)));
 }
 
 }  // namespace kv

@@ -11,8 +11,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "libkv/node/core/replica_core.h"
@@ -40,36 +38,23 @@ class KeyspaceCensus {
   /// Returns the latest counts, and keeps the census running for some minutes. The first call
   /// returns none.
   const std::map<KeyspaceId, KeyspaceCount>& counts();
-  bool is_running() const { return wanted_until_.has_value(); }
+  bool is_running() const { return task_.size() > 0; }
   void on_tick();
 
  private:
   struct Slice;
-  /// The keyspace that is being read.
-  struct Pass {
-    KeyspaceId keyspace = 0;
-    std::vector<PartitionKey> partitions;  ///< That are left. The last one is being read.
-    std::string from;                      ///< Within that one; empty: its beginning.
-    KeyspaceCount count;                   ///< Of whole partitions.
-    KeyspaceCount part;                    ///< Of the one that is being read.
-    int64_t cost = 0;
-  };
-
   bool is_countable(const PartitionKey& partition) const;
-  bool begin_pass();
-  void read_slice();
-  void end_slice(const Slice& slice, const Status& status);
+  bool may_read();
+  Task<> run();
+  Task<> count_keyspace(KeyspaceId keyspace, std::vector<PartitionKey> partitions);
 
   ReplicaCore& core_;
   std::map<KeyspaceId, KeyspaceCount> counts_;
-  std::optional<Pass> pass_;
-  KeyspaceId last_keyspace_ = 0;
   size_t rounds_ = 0;
-  bool is_reading_ = false;
   int64_t credit_ = 0;
-  Instant credited_at_{};
-  Instant next_round_{};
-  std::optional<Instant> wanted_until_;
+  Instant credited_at_{}, wanted_until_{};
+  Wakeup<> tick_;
+  TaskGroup task_;
 };
 
 }  // namespace kv

@@ -1,14 +1,11 @@
 #include "libkv/node/maintenance/mending.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "libkv/base/contains.h"
 #include "libkv/base/limits.h"
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
-#include "libkv/node/store/range_walk.h"
 #include "libkv/protocol/messages/answer_to.h"
 
 namespace kv {
@@ -26,7 +23,7 @@ bool reaches_into(const std::vector<KeyRange>& damaged, const KeyRange& range) {
 }  // namespace
 
 void Mending::on(Asker asker, const msg::Mend& request, Instant) {
-  const auto answer = [this, asker, request](Answer what) {
+  const auto answer = [&](Answer what) {
     core_.answers.answer(asker, answer_to(request, what, core_.epoch()));
   };
   Standing standing;
@@ -39,10 +36,10 @@ void Mending::on(Asker asker, const msg::Mend& request, Instant) {
   std::erase_if(waits_for_[request.partition],
                 [&held](const PartitionKey& each) { return !contains(held, each); });
   const bool waits = !may_drop_all(waits_for_[request.partition]);
-  if (running_ || waits || core_.store.stopping) return answer(Answer::busy);
+  if (is_walking_ || waits || core_.store.stopping) return answer(Answer::busy);
   if (core_.store.leaves.state(request.partition) != Leaves::State::unreadable)
     return answer(Answer::ok);
-  begin(request.partition, answer);
+  tasks_.add(mend_and_answer(asker, request));
 }
 
 void Mending::accept_loss(const std::vector<PartitionKey>& partitions) {
@@ -59,53 +56,51 @@ void Mending::on_time() {
   const auto is_sound = [&damaged](const PartitionKey& each) { return !damaged.contains(each); };
   std::erase_if(not_mended_, is_sound);
   std::erase_if(accepted_, is_sound);
-  if (running_ || core_.store.stopping) return;
+  if (is_walking_ || core_.store.stopping) return;
   for (const PartitionKey& partition : accepted_)
-    if (!not_mended_.contains(partition)) return begin(partition, [](Answer) {});
+    if (!not_mended_.contains(partition)) return tasks_.add(mend_unasked(partition));
 }
 
-void Mending::begin(const PartitionKey& partition, Done done) {
-  running_ = true;
-  struct Found {
-    std::vector<KeyRange> damaged;
-    bool is_known = true;
-  };
-  auto found = std::make_shared<Found>();
-  RangeWalk walk;
-  walk.range = partition_range(Space::own, partition);
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [](BytesView, BytesView) -> Result<bool> { return true; };
-  walk.damaged = [found](const Error&, const std::optional<KeyRange>& keys) {
-    if (keys)
-      found->damaged.push_back(*keys);
-    else
-      found->is_known = false;
-  };
-  walk.paused = [this, partition, done = std::move(done), found](bool ended, const Status& status) {
-    if (!ended) return true;
-    running_ = false;
-    end(partition, found->damaged,
-        found->is_known ? status : fail(ErrorKind::corrupt, "no end of the damage is known"), done);
-    return true;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
+Task<> Mending::mend_and_answer(Asker asker, msg::Mend request) {
+  const Answer answer = co_await mend(request.partition);
+  core_.answers.answer(asker, answer_to(request, answer, core_.epoch()));
 }
 
-void Mending::end(const PartitionKey& partition, const std::vector<KeyRange>& damaged,
-                  const Status& walked, Done done) {
-  Status dropped = walked;
+Task<> Mending::mend_unasked(PartitionKey partition) {
+  co_await mend(partition);
+}
+
+/// Walks over the partition to find its damaged blocks, drops their keys, and waits until that is
+/// durable.
+Task<Answer> Mending::mend(PartitionKey partition) {
+  struct Skipper {
+    static Result<bool> visit(BytesView, BytesView) { return true; }
+  } skipper;
+  is_walking_ = true;
+  const WalkResult walked = co_await core_.store.walk(
+      {.range = partition_range(Space::own, partition), .skips_damage = true}, &skipper);
+  is_walking_ = false;
+  Status dropped = walked.status;
+  std::vector<KeyRange> damaged;
+  for (const std::optional<KeyRange>& keys : walked.damaged_keys) {
+    if (keys) {
+      damaged.push_back(*keys);
+    } else {
+      dropped = fail(ErrorKind::corrupt, "no end of the damage is known");
+    }
+  }
   if (dropped && !damaged.empty()) dropped = drop(partition, damaged);
   core_.store.leaves.retry_unreadable();
-  if (!dropped && dropped.error().kind == ErrorKind::busy) return done(Answer::busy);
+  if (!dropped && dropped.error().kind == ErrorKind::busy) co_return Answer::busy;
   if (!dropped) {
     if (dropped.error().kind == ErrorKind::corrupt) not_mended_.insert(partition);
     core_.environment.log.error("partition_not_mended", {{"placement", partition.placement},
                                                          {"partition", partition.partition},
                                                          {"why", dropped.error().what}});
-    return done(answer_of(dropped.error()));
+    co_return answer_of(dropped.error());
   }
-  core_.store.durable.when_all_durable(
-      [done = std::move(done)](const Status& durable) { done(durable ? Answer::ok : Answer::io); });
+  const Status durable = co_await core_.store.durable.all_durable();
+  co_return durable ? Answer::ok : Answer::io;
 }
 
 bool Mending::may_drop(const PartitionKey& partition) {

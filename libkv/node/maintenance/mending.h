@@ -36,21 +36,21 @@ class Mending {
   const std::set<PartitionKey>& not_mended() const { return not_mended_; }
 
  private:
-  using Done = std::function<void(Answer)>;
-  void begin(const PartitionKey& partition, Done done);
-  void end(const PartitionKey& partition, const std::vector<KeyRange>& damaged,
-           const Status& walked, Done done);
+  Task<> mend_and_answer(Asker asker, msg::Mend request);
+  Task<> mend_unasked(PartitionKey partition);
+  Task<Answer> mend(PartitionKey partition);
   Status drop(const PartitionKey& wanted, const std::vector<KeyRange>& damaged);
   /// True if kv-repair has asked for the partition of late: its other copies are whole.
   bool may_drop(const PartitionKey& partition);
   bool may_drop_all(const std::vector<PartitionKey>& partitions);
 
   ReplicaCore& core_;
-  bool running_ = false;
+  bool is_walking_ = false;  // Only one of the tasks may walk and drop at a time.
   std::set<PartitionKey> accepted_, not_mended_;
   std::map<PartitionKey, Instant> asked_at_;
   /// The partitions that a partition's broken blocks reach into, itself among them.
   std::map<PartitionKey, std::vector<PartitionKey>> waits_for_;
+  TaskGroup tasks_;
 };
 
 }  // namespace kv

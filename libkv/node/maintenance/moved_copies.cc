@@ -1,7 +1,6 @@
 #include "libkv/node/maintenance/moved_copies.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -85,24 +84,20 @@ void MovedCopies::on_time(Instant now) {
 }
 
 void MovedCopies::begin() {
-  if (running_ || core_.store.stopping || !core_.partitions.map) return;
-  running_ = true;
+  if (!is_running() && !core_.store.stopping) search_.add(find_and_drop());
+}
+
+/// Searches a snapshot for own data outside the held partitions, and drops what it has found.
+Task<> MovedCopies::find_and_drop() {
   due_ = false;
-  const std::shared_ptr<const EngineSnapshot> snapshot = core_.store.engine.snapshot();
-  auto found = std::make_shared<Result<Partitions>>();
-  core_.store.tasks.run(
-      Lane::read,
-      [snapshot, map = core_.partitions.map, held = held_, found] {
-        *found = copies_beside(*snapshot, *map, held);
-      },
-      // The snapshot is held here too, so that what it keeps ends on the loop.
-      [this, snapshot, found] {
-        running_ = false;
-        if (*found) return drop(**found);
-        due_ = true;
-        again_at_ = core_.now() + limits::unreadable_retry_interval;
-        core_.environment.log.warning("moved_copies_not_found", {{"why", found->error().what}});
-      });
+  auto search = [snapshot = core_.store.engine.snapshot(), map = core_.partitions.map,
+                 held = held_] { return copies_beside(*snapshot, *map, held); };
+  const Result<Partitions> found =
+      co_await run_on_lane(core_.store.tasks, Lane::read, std::move(search));
+  if (found) co_return drop(*found);
+  due_ = true;
+  again_at_ = core_.now() + limits::unreadable_retry_interval;
+  core_.environment.log.warning("moved_copies_not_found", {{"why", found.error().what}});
 }
 
 void MovedCopies::drop(const Partitions& found) {

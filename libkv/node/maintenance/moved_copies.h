@@ -20,11 +20,12 @@ class MovedCopies {
   void look();
   /// Takes up again what failed.
   void on_time(Instant now);
-  bool is_pending() const { return due_ || running_; }
-  bool is_running() const { return running_; }
+  bool is_pending() const { return due_ || is_running(); }
+  bool is_running() const { return search_.size() > 0; }
 
  private:
   void begin();
+  Task<> find_and_drop();
   void drop(const std::vector<PartitionKey>& found);
   Status drop_copy(const PartitionKey& partition);
   void end_empty_ones();
@@ -32,9 +33,9 @@ class MovedCopies {
 
   ReplicaCore& core_;
   std::set<PartitionKey> held_;  // By the last map.
-  bool due_ = true;
-  bool running_ = false;
+  bool due_ = true;              // There may be copies that no search has seen, or that are left.
   Instant again_at_{};
+  TaskGroup search_;  // It has at most one task.
 };
 
 }  // namespace kv

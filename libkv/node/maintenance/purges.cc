@@ -1,7 +1,6 @@
 #include "libkv/node/maintenance/purges.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "libkv/base/contains.h"
@@ -133,42 +132,30 @@ void Purges::on(Asker asker, const msg::DeadKeys& request, Instant deadline) {
 
 // Dropping.
 
-struct Purges::Purging {
-  Asker asker;
-  msg::Purge request;
-  msg::Done answer;
-  size_t missing = 0;
-};
-
 void Purges::on(Asker asker, const msg::Purge& request, Instant) {
-  auto purging = std::make_shared<Purging>();
-  purging->asker = asker;
-  purging->request = request;
-  purging->answer = answer_to(request, Answer::ok, core_.epoch());
-  purging->missing = request.keys.size() + 1;  // One for this loop, so that it ends only once.
-  for (const msg::KeyDigest& key : purging->request.keys) purge_in_turn(purging, key);
-  finish_one(purging, Answer::ok);
+  std::vector<Task<Answer>> purges;
+  for (const msg::KeyDigest& key : request.keys)
+    purges.push_back(purge_in_turn(request.epoch, request.partition, key));
+  core_.requests.add(core_.answer_after(asker, request.id, std::move(purges)));
 }
 
-/// `key` belongs to the request of `purging`.
-void Purges::purge_in_turn(const std::shared_ptr<Purging>& purging, const msg::KeyDigest& key) {
-  const PartitionKey partition = purging->request.partition;
+/// Waits for the key's turn, checks that the slots have not changed meanwhile, and purges it. If
+/// the promises' ceiling must rise first, it waits for that, and begins again.
+Task<Answer> Purges::purge_in_turn(Epoch epoch, PartitionKey partition, msg::KeyDigest key) {
   const std::string engine_key = record_key(Space::own, partition, key.keyspace, key.key.view());
-  const bool taken = core_.turns.run(
-      engine_key, [this, purging, partition, &key, engine_key](const Result<Lookup>& found) {
-        // The slots may have changed while the key was parked.
-        Standing now;
-        Answer answer = core_.partitions.place(purging->request.epoch, partition, &now);
-        if (answer == Answer::ok && !now.holds_own()) answer = Answer::not_replica;
-        std::optional<uint64_t> uncovered;
-        if (answer == Answer::ok) answer = purge_one(partition, key, engine_key, found, &uncovered);
-        if (!uncovered) return finish_one(purging, answer);
-        // The leader does not ask again, and the other replicas are dropping the record.
-        core_.promises->when_covered(*uncovered, [this, purging, &key](const Status& covered) {
-          covered ? purge_in_turn(purging, key) : finish_one(purging, Answer::io);
-        });
-      });
-  if (!taken) finish_one(purging, Answer::busy);
+  while (true) {
+    const Result<Lookup> found = co_await core_.turns.take(engine_key);
+    Standing standing;
+    Answer answer = core_.partitions.place(epoch, partition, &standing);
+    if (answer == Answer::ok && !standing.holds_own()) answer = Answer::not_replica;
+    std::optional<uint64_t> uncovered;
+    if (answer == Answer::ok) answer = purge_one(partition, key, engine_key, found, &uncovered);
+    if (!uncovered) co_return answer;
+    // The leader does not ask again, and the other replicas are dropping the record.
+    Completion<Status> covered;
+    core_.promises->when_covered(*uncovered, covered.callback());
+    if (!co_await covered) co_return Answer::io;
+  }
 }
 
 /// If the record must stay until the promises' ceiling is above its ballot, this sets `uncovered`
@@ -212,16 +199,6 @@ Answer Purges::purge_one(const PartitionKey& partition, const msg::KeyDigest& ke
   ReplicaCounters& counters = core_.counters;
   ++(drops ? counters.purged : trims ? counters.clocks_trimmed : counters.values_stripped);
   return Answer::ok;
-}
-
-void Purges::finish_one(const std::shared_ptr<Purging>& purging, Answer answer) {
-  if (answer != Answer::ok) purging->answer.answer = answer;
-  if (--purging->missing > 0) return;
-  purging->answer.epoch = core_.epoch();
-  core_.store.durable.when_all_durable([this, purging](const Status& durable) {
-    if (!durable) purging->answer.answer = Answer::io;
-    core_.answers.answer(purging->asker, purging->answer);
-  });
 }
 
 // Keeping up.

@@ -37,13 +37,11 @@ class Purges {
   WallTime old_enough() const { return schedule_.old_enough(); }
 
  private:
-  struct Purging;
   bool may_drop_at_once(const PartitionKey& partition) const;
   bool is_new_here(const PartitionKey& partition, const MapPointer& before) const;
   std::vector<PartitionKey> drop_stale(const std::vector<PartitionKey>& stale);
   void catch_up(const std::vector<PartitionKey>& partitions);
-  void finish_one(const std::shared_ptr<Purging>& purging, Answer answer);
-  void purge_in_turn(const std::shared_ptr<Purging>& purging, const msg::KeyDigest& key);
+  Task<Answer> purge_in_turn(Epoch epoch, PartitionKey partition, msg::KeyDigest key);
   Answer purge_one(const PartitionKey& partition, const msg::KeyDigest& key,
                    const std::string& engine_key, const Result<Lookup>& found,
                    std::optional<uint64_t>* uncovered);

@@ -1,13 +1,10 @@
 #include "libkv/node/maintenance/recount.h"
 
 #include <algorithm>
-#include <memory>
 
-#include "libkv/base/thresholds.h"
 #include "libkv/codec/record_codec.h"
 #include "libkv/model/clock_trim.h"
 #include "libkv/node/formats/key_layout.h"
-#include "libkv/node/store/range_walk.h"
 
 namespace kv {
 
@@ -19,15 +16,20 @@ constexpr Duration kWorkBeforeRest = 25ms;
 
 }  // namespace
 
-struct Recount::Walked {
-  Instant began;
+struct Recount::Counter {
+  size_t clock_pairs_max = 0;
   RecordTally::Keyspaces keyspaces = {};
   bool has_long_clock = false;
-  std::optional<Error> damage = {};
-  std::vector<std::pair<std::string, size_t>> intents = {};  ///< Since the last pause.
+  std::optional<Error> malformed = {};
+  std::vector<std::pair<std::string, size_t>> intents = {};  ///< Those of the last slice.
 
-  /// Runs off the loop.
-  Status visit(BytesView key, BytesView value, size_t clock_pairs_max) {
+  Result<bool> visit(BytesView key, BytesView value) {
+    // The intents behind a malformed record must still be found.
+    if (const Status added = add(key, value); !added) malformed = added.error();
+    return true;
+  }
+
+  Status add(BytesView key, BytesView value) {
     const std::optional<ParsedRecordKey> parsed = parse_record_key(key);
     if (!parsed) return fail(ErrorKind::corrupt, "malformed storage key of a record");
     if (has_intent(value)) intents.emplace_back(key, value.size());
@@ -70,79 +72,97 @@ std::optional<Recount::Part> Recount::next_of(const PartitionKey& partition) con
   return is_any_counted ? uncounted : Part{partition, std::nullopt};
 }
 
-void Recount::on_time() {
+void Recount::find_uncounted() {
   RecordTally& tally = core_.partitions.tally;
-  std::optional<Part> next;
-  for (auto partition = held_.begin(); partition != held_.end() && !next; ++partition) {
+  uncounted_.reset();
+  for (auto partition = held_.begin(); partition != held_.end() && !uncounted_; ++partition) {
     if (tally.is_counted(*partition)) continue;
-    next = next_of(*partition);
-    if (!next) tally.note_counted(*partition);
+    uncounted_ = next_of(*partition);
+    if (!uncounted_) tally.note_counted(*partition);
   }
-  is_pending_ = next.has_value();
-  const Instant now = core_.now();
-  if (is_walking_ || core_.store.stopping || now < retries_at_) return;
-  // The two urgent kinds take turns, so that neither a large nor an unreadable one holds up the
-  // other.
-  is_turn_of_intents_ = !is_turn_of_intents_ && intents_.is_walking();
-  if (const auto limited = next && !is_turn_of_intents_ ? next_limited() : std::nullopt)
-    return count(*limited);
+}
+
+void Recount::on_time() {
+  find_uncounted();
+  tick_.notify();
+}
+
+/// Returns the part that is to be read now, if any.
+std::optional<Recount::Part> Recount::next_part(bool is_turn_of_intents,
+                                                Instant rests_until) const {
+  if (const auto limited = uncounted_ && !is_turn_of_intents ? next_limited() : std::nullopt)
+    return limited;
   if (intents_.is_walking())
-    return count({intents_.next_part().partition, intents_.next_part().keyspace, true, true});
-  if (!next) return;
-  const bool waits = now < rests_until_ || core_.store.leaves.building() > 0 ||
-                     now - core_.began < kRecountDelay / core_.settings.timer_speedup;
-  if (!waits || hurries_ || core_.store.disk_is_full) count(*next);
-}
-
-void Recount::count(const Part& part) {
-  is_walking_ = true;
-  core_.partitions.tally.begin_count(part.partition, part.keyspace);
-  const auto walked = std::make_shared<Walked>(Walked{core_.now()});
-  RangeWalk walk;
-  walk.range = part.keyspace ? keyspace_range(Space::own, part.partition, *part.keyspace)
-                             : partition_range(Space::own, part.partition);
-  walk.values = Values::once;
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [walked, pairs_max = core_.settings.clock_pairs_max](
-                   BytesView key, BytesView value) -> Result<bool> {
-    // The intents behind a malformed record must still be found.
-    if (const Status read = walked->visit(key, value, pairs_max); !read)
-      walked->damage = read.error();
-    return true;
-  };
-  // The records of a damaged block come back by writes, which note their intents.
-  walk.damaged = [walked](const Error& error, const auto&) { walked->damage = error; };
-  walk.paused = [this, part, walked](bool ended, const Status& status) {
-    for (const auto& [key, bytes] : std::exchange(walked->intents, {}))
-      if (part.finds_intents) intents_.on_found(key, bytes);
-    if (ended) end_walk(part, *walked, status);
-    return !core_.store.stopping;
-  };
-  begin_walk(core_.store.engine, core_.store.tasks, std::move(walk));
-}
-
-/// A damaged partition is counted as far as it can be read. Its repair makes it count again.
-void Recount::end_walk(const Part& part, const Walked& walked, const Status& status) {
-  is_walking_ = false;
-  if (!status && status.error().kind != ErrorKind::corrupt) {
-    core_.partitions.tally.cancel_count(part.partition);
-    core_.environment.log.warning("partition_not_counted", {{"why", status.error().what}});
-    retry_pause_ = std::clamp<Duration>(2 * retry_pause_, 1s, limits::unreadable_retry_interval);
-    retries_at_ = core_.now() + retry_pause_;
-    return;
-  }
-  retry_pause_ = {};
-  if (walked.damage || !status)
-    core_.note_unread(part.partition, status ? *walked.damage : status.error());
-  if (walked.has_long_clock)
-    core_.partitions.tally.note_long_clock(part.partition, core_.environment.clock.wall());
-  core_.partitions.tally.end_count(walked.keyspaces);
-  if (part.finds_intents) intents_.on_read({part.partition, part.keyspace.value_or(0)});
+    return Part{intents_.next_part().partition, intents_.next_part().keyspace, true, true};
+  if (!uncounted_ || hurries_ || core_.store.disk_is_full) return uncounted_;
   const Instant now = core_.now();
-  worked_ += part.is_urgent ? Duration() : now - walked.began;
-  if (worked_ >= kWorkBeforeRest)
-    rests_until_ = now + 4 * std::exchange(worked_, {}) / core_.settings.timer_speedup;
-  on_time();
+  const bool waits = now < rests_until || core_.store.leaves.building() > 0 ||
+                     now - core_.began < kRecountDelay / core_.settings.timer_speedup;
+  return waits ? std::nullopt : uncounted_;
+}
+
+/// Counts one part after another until the node stops. It rests after parts that are not urgent,
+/// and pauses longer after each failure.
+Task<> Recount::run() {
+  Duration retry_pause{}, worked{};
+  Instant rests_until{};
+  co_await tick_.next();
+  for (bool is_turn_of_intents = false; !core_.store.stopping;) {
+    // The two urgent kinds take turns, so that neither a large nor an unreadable one holds up the
+    // other.
+    is_turn_of_intents = !is_turn_of_intents && intents_.is_walking();
+    const std::optional<Part> part = next_part(is_turn_of_intents, rests_until);
+    if (!part) {
+      co_await tick_.next();
+      continue;
+    }
+    const Instant began = core_.now();
+    const Status counted = co_await count(*part);
+    const Instant ended = core_.now();
+    if (!counted) {
+      core_.environment.log.warning("partition_not_counted", {{"why", counted.error().what}});
+      retry_pause = std::clamp<Duration>(2 * retry_pause, 1s, limits::unreadable_retry_interval);
+      while (core_.now() < ended + retry_pause) co_await tick_.next();
+      continue;
+    }
+    retry_pause = {};
+    if (!part->is_urgent) worked += ended - began;
+    if (worked >= kWorkBeforeRest)
+      rests_until = ended + 4 * std::exchange(worked, {}) / core_.settings.timer_speedup;
+    find_uncounted();
+  }
+}
+
+/// Reads the part, reports its intents after each slice, and adds its records to the tally. A stop
+/// leaves it uncounted. A damaged part is counted as far as it can be read; its repair makes it
+/// count again, and brings the lost records back by writes, which note their intents.
+Task<Status> Recount::count(Part part) {
+  RecordTally& tally = core_.partitions.tally;
+  tally.begin_count(part.partition, part.keyspace);
+  const KeyRange range = part.keyspace ? keyspace_range(Space::own, part.partition, *part.keyspace)
+                                       : partition_range(Space::own, part.partition);
+  RangeWalk walk(core_.store.engine, core_.store.tasks,
+                 {.range = range, .values = Values::once, .skips_damage = true});
+  Counter counter{core_.settings.clock_pairs_max};
+  do {
+    co_await walk.read_slice(&counter);
+    for (const auto& [key, bytes] : std::exchange(counter.intents, {}))
+      if (part.finds_intents) intents_.on_found(key, bytes);
+  } while (walk.has_more() && !core_.store.stopping);
+  if (walk.has_more()) co_return {};
+
+  const WalkResult& walked = walk.result();
+  if (!walked.status && walked.status.error().kind != ErrorKind::corrupt) {
+    tally.cancel_count(part.partition);
+    co_return walked.status;
+  }
+  std::optional<Error> damage = walked.damage.empty() ? counter.malformed : walked.damage.back();
+  if (!walked.status) damage = walked.status.error();
+  if (damage) core_.note_unread(part.partition, *damage);
+  if (counter.has_long_clock) tally.note_long_clock(part.partition, core_.environment.clock.wall());
+  tally.end_count(counter.keyspaces);
+  if (part.finds_intents) intents_.on_read({part.partition, part.keyspace.value_or(0)});
+  co_return {};
 }
 
 }  // namespace kv

@@ -25,7 +25,7 @@ class Recount {
   /// From now on it neither waits nor rests.
   void hurry() { hurries_ = true; }
   /// Returns true if the tally lacks some partition of this member.
-  bool is_pending() const { return is_pending_; }
+  bool is_pending() const { return uncounted_.has_value(); }
   /// Call it after each new map.
   void look();
 
@@ -36,20 +36,21 @@ class Recount {
     bool is_urgent = false;
     bool finds_intents = false;
   };
-  struct Walked;
+  struct Counter;
   std::optional<Part> next_limited() const;
   std::optional<Part> next_of(const PartitionKey& partition) const;
-  void count(const Part& part);
-  void end_walk(const Part& part, const Walked& walked, const Status& status);
+  void find_uncounted();
+  std::optional<Part> next_part(bool is_turn_of_intents, Instant rests_until) const;
+  Task<> run();
+  Task<Status> count(Part part);
 
   ReplicaCore& core_;
   IntentSearch& intents_;
   std::vector<PartitionKey> held_;
-  bool is_pending_ = true, is_walking_ = false, hurries_ = false;
-  bool is_turn_of_intents_ = false;
-  Duration retry_pause_{};
-  Duration worked_{};  // Since the last rest.
-  Instant rests_until_{}, retries_at_{};
+  std::optional<Part> uncounted_ = Part();  // The first one. Without a map, nothing is counted.
+  bool hurries_ = false;
+  Wakeup<> tick_;
+  Task<> task_ = run();
 };
 
 }  // namespace kv

@@ -1,9 +1,7 @@
 #include "libkv/node/partitions/hint_tally.h"
 
-#include <memory>
 #include <utility>
 
-#include "libkv/base/thresholds.h"
 #include "libkv/node/formats/key_layout.h"
 #include "libkv/node/formats/node_limits.h"
 #include "libkv/node/store/range_walk.h"
@@ -14,56 +12,50 @@ void HintTally::begin(Engine& engine, LaneTasks& tasks, Counted counted) {
   engine_ = &engine;
   tasks_ = &tasks;
   on_counted_ = std::move(counted);
-  count_again();
+  counts_.add(count_again());
 }
 
 void HintTally::retry_count() {
-  if (needs_retry_) count_again();
+  if (needs_retry_) counts_.add(count_again());
 }
 
-void HintTally::count_again() {
+/// Resets the tally, walks over a snapshot of the hints, and adds what it has found.
+Task<> HintTally::count_again() {
+  struct Found {
+    Amount all;
+    std::map<PartitionKey, int64_t> by_partition;
+
+    Result<bool> visit(BytesView key, BytesView value) {
+      const auto partition = partition_of_key(key);
+      if (!partition) return fail(ErrorKind::corrupt, "a key of a hint does not parse");
+      ++all.count;
+      ++by_partition[*partition];
+      all.bytes += static_cast<int64_t>(value.size());
+      return true;
+    }
+  };
   counted_ = failed_ = needs_retry_ = false;
   count_ = bytes_ = 0;
   by_partition_.clear();
-  struct Found {
-    int64_t count = 0, bytes = 0;
-    std::map<PartitionKey, int64_t> by_partition;
-    UnreadableHints unreadable;
-  };
-  auto found = std::make_shared<Found>();
-  RangeWalk walk;
-  walk.range = space_range(Space::hint);
-  walk.snapshot = engine_->snapshot();
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [found](BytesView key, BytesView value) -> Result<bool> {
-    const auto partition = partition_of_key(key);
-    if (!partition) return fail(ErrorKind::corrupt, "a key of a hint does not parse");
-    ++found->count;
-    ++found->by_partition[*partition];
-    found->bytes += static_cast<int64_t>(value.size());
-    return true;
-  };
-  walk.damaged = [found](const Error& error, const auto&) {
-    found->unreadable.blocks.push_back(error);
-  };
-  walk.paused = [this, found, number = ++walks_](bool ended, const Status& status) {
-    if (number != walks_) return false;
-    if (!ended) return true;
-    if (!status && status.error().kind != ErrorKind::corrupt) {
-      needs_retry_ = true;
-      on_counted_(status, {});
-      return true;
-    }
-    // What could not be read stays uncounted: its partitions may hold hints, as far as is known.
-    counted_ = status.has_value();
-    failed_ = !counted_;
-    count_ += found->count;
-    bytes_ += found->bytes;
-    for (const auto& [partition, count] : found->by_partition) by_partition_[partition] += count;
-    on_counted_(status, found->unreadable);
-    return true;
-  };
-  begin_walk(*engine_, *tasks_, std::move(walk));
+  const uint64_t number = ++walks_;
+  Found found;
+  RangeWalk walk(
+      *engine_, *tasks_,
+      {.range = space_range(Space::hint), .snapshot = engine_->snapshot(), .skips_damage = true});
+  while (walk.has_more()) {
+    co_await walk.read_slice(&found);
+    if (number != walks_) co_return;
+  }
+  const Status& status = walk.result().status;
+  needs_retry_ = !status && status.error().kind != ErrorKind::corrupt;
+  if (needs_retry_) co_return on_counted_(status, {});
+  // What could not be read stays uncounted: its partitions may hold hints, as far as is known.
+  counted_ = status.has_value();
+  failed_ = !counted_;
+  count_ += found.all.count;
+  bytes_ += found.all.bytes;
+  for (const auto& [partition, count] : found.by_partition) by_partition_[partition] += count;
+  on_counted_(status, {.rows = {}, .blocks = std::move(walk.result().damage)});
 }
 
 void HintTally::changed(const PartitionKey& partition, size_t before, size_t after) {
@@ -104,7 +96,7 @@ bool HintTally::note_damage(const std::string& what) {
   // The block may hold undecodable hints, too. The next listing notes those that are left.
   unreadable_.clear();
   unreadable_by_partition_.clear();
-  count_again();
+  counts_.add(count_again());
   return true;
 }
 

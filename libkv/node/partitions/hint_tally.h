@@ -11,12 +11,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "libkv/base/lane_tasks.h"
+#include "libkv/base/task_group.h"
 #include "libkv/model/ids.h"
 #include "libkv/node/formats/stored_hint.h"
 #include "libkv/storage/engine.h"
@@ -68,7 +68,7 @@ class HintTally {
   std::vector<PartitionKey> partitions() const;
 
  private:
-  void count_again();
+  Task<> count_again();
 
   Engine* engine_ = nullptr;
   LaneTasks* tasks_ = nullptr;
@@ -85,6 +85,7 @@ class HintTally {
   std::map<PartitionKey, int64_t> unreadable_by_partition_;
   std::set<std::string, std::less<>> unreadable_;  // Their keys.
   std::set<std::string> damage_;
+  TaskGroup counts_;
 };
 
 }  // namespace kv

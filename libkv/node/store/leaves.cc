@@ -247,204 +247,182 @@ void Leaves::begin_reading() {
 }
 
 void Leaves::begin_next() {
-  if (!started_ || running_ || wanted_.empty()) return;
-  const PartitionKey key = wanted_.front();
-  wanted_.pop_front();
-  running_ = true;
-  Partition& partition = partitions_.at(key);
-  partition.walked = true;
-  if (partition.tree) return begin_walk_over_data(key, std::nullopt);
-  begin_walk_over_rows(key);
+  if (started_ && walker_.size() == 0 && !wanted_.empty()) walker_.add(walk_wanted());
 }
 
-void Leaves::begin_walk_over_rows(const PartitionKey& key) {
-  Partition& partition = partitions_.at(key);
-  if (partition.rows == nullptr) {
-    // From here on every change counts, and the walk sees none of them.
-    partition.rows = engine_.snapshot();
-    partition.fresh.emplace(partition_bits_);
-    partition.walk = ++walks_;
+/// Takes one wanted partition after another. It builds a missing tree from the stored rows if it
+/// can. Otherwise, and for a check, it reads all of the partition's data.
+Task<> Leaves::walk_wanted() {
+  while (!wanted_.empty()) {
+    const PartitionKey key = wanted_.front();
+    wanted_.pop_front();
+    Partition& partition = partitions_.at(key);
+    partition.walked = true;
+    std::optional<MerkleTree> rows;
+    bool needs_data = true;
+    if (!partition.tree) needs_data = co_await read_rows(key, &rows);
+    if (needs_data) co_await read_data(key, std::move(rows));
   }
-  const uint64_t walk_number = partition.walk;
-  auto rows = std::make_shared<StoredLeaves>(partition_bits_);
-  const auto snapshot = std::exchange(partition.rows, nullptr);
-  RangeWalk walk;
-  walk.range = partition_range(Space::leaf, key);
-  walk.snapshot = snapshot;
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [rows](BytesView bytes, BytesView value) -> Result<bool> {
-    KV_TRY(rows->read(bytes, value));
-    return true;
-  };
-  walk.paused = [this, key, walk_number, rows, snapshot](bool ended, const Status& status) {
-    if (ended) end_walk_over_rows(key, walk_number, *rows, snapshot, status);
-    return true;
-  };
-  begin_walk(engine_, tasks_, std::move(walk));
 }
 
-/// Adds what was written since the last flush to a partition's rows, which are as of that.
-struct Leaves::UnflushedWalk {
-  PartitionKey key;
-  uint64_t walk = 0;
-  std::shared_ptr<const EngineSnapshot> snapshot;
-  KeyRange range;
-  MerkleTree tree;
-  std::vector<uint32_t> stale;
-  bool ended = false;
-  Status status;
+/// Returns null if the map has taken the partition away during the walk, even if it is back.
+Leaves::Partition* Leaves::find_walked(const PartitionKey& key, uint64_t walk) {
+  const auto found = partitions_.find(key);
+  return found != partitions_.end() && found->second.walk == walk ? &found->second : nullptr;
+}
 
-  /// Off the loop.
-  void take_slice(unsigned partition_bits);
+struct Leaves::RowReader : StoredLeaves {
+  using StoredLeaves::StoredLeaves;
+
+  Result<bool> visit(BytesView key, BytesView value) {
+    KV_TRY(read(key, value));
+    return true;
+  }
 };
 
-void Leaves::end_walk_over_rows(const PartitionKey& key, uint64_t walk, StoredLeaves& rows,
-                                const std::shared_ptr<const EngineSnapshot>& snapshot,
-                                const Status& status) {
-  const auto found = partitions_.find(key);
-  // The map may have taken the partition away meanwhile (and even given it back).
-  if (found == partitions_.end() || found->second.walk != walk) return go_on();
-  Partition& partition = found->second;
-  if (!status) {
-    hooks_.rows_unreadable(key, status.error());
-    return begin_walk_over_data(key, std::nullopt);
+/// Builds the tree from the partition's rows. Returns true if its data must be read instead, and
+/// then sets `known` to the rows on the disk, if they are known.
+Task<bool> Leaves::read_rows(PartitionKey key, std::optional<MerkleTree>* known) {
+  Partition* partition = &partitions_.at(key);
+  if (partition->rows == nullptr) {
+    // From here on every change counts, and the walk sees none of them.
+    partition->rows = engine_.snapshot();
+    partition->fresh.emplace(partition_bits_);
+    partition->walk = ++walks_;
+  }
+  const uint64_t walk = partition->walk;
+  const auto snapshot = std::exchange(partition->rows, nullptr);
+  RowReader rows(partition_bits_);
+  const WalkResult walked = co_await walk_range(
+      engine_, tasks_, {.range = partition_range(Space::leaf, key), .snapshot = snapshot}, &rows);
+  partition = find_walked(key, walk);
+  if (partition == nullptr) co_return false;
+  if (!walked.status) {
+    hooks_.rows_unreadable(key, walked.status.error());
+    co_return true;
   }
   const bool are_of_last_flush =
       rows.as_of && (rows.as_of == snapshot->flushed() || KV_PLANTED(leaves_of_any_flush));
-  if (partition.state == State::unreadable || (!rows.has_old_mark && !are_of_last_flush)) {
+  if (partition->state == State::unreadable || (!rows.has_old_mark && !are_of_last_flush)) {
     // Rows of this life may wait for their flush: then nobody knows what will be there.
-    std::optional<MerkleTree> known;
-    if (written_.count(key) == 0) known = std::move(rows.tree);
-    return begin_walk_over_data(key, std::move(known));
+    if (written_.count(key) == 0) *known = std::move(rows.tree);
+    co_return true;
   }
-  if (!rows.has_old_mark) {
-    return walk_over_unflushed(
-        std::make_shared<UnflushedWalk>(UnflushedWalk{key,
-                                                      walk,
-                                                      snapshot,
-                                                      partition_range(Space::own, key),
-                                                      std::move(rows.tree),
-                                                      {},
-                                                      false,
-                                                      {}}));
-  }
-  partition.walked = false;
-  partition.is_stored = !rows.as_of;
-  became_ready(&partition, rows.tree);
+  if (!rows.has_old_mark) co_return co_await add_unflushed(key, snapshot, std::move(rows.tree));
+  partition->walked = false;
+  partition->is_stored = !rows.as_of;
+  became_ready(partition, rows.tree);
   // The first release ran on what this version had left: its writes are no news to these rows.
-  if (rows.as_of) strike_marks(key, &partition);
-  go_on();
+  if (rows.as_of) strike_marks(key, partition);
+  co_return false;
 }
 
-void Leaves::UnflushedWalk::take_slice(unsigned partition_bits) {
-  size_t left = thresholds.walk_slice_keys;
-  ended = true;
-  const auto visit = [&](BytesView bytes, const std::optional<SharedBytes>& before,
-                         const std::optional<BytesView>& now) -> Result<bool> {
-    const auto parsed = parse_record_key(bytes);
-    if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
-    const Token token = token_of(parsed->keyspace, parsed->name);
-    const uint32_t leaf = MerkleTree::leaf_of(token, partition_bits);
-    LeafSum difference;
-    if (now) {
-      KV_ASSIGN(const LeafSum sum, sum_of(*parsed, token, SharedBytes(nullptr, *now)));
-      difference += sum;
-    }
-    if (before) {
-      KV_ASSIGN(const LeafSum sum, sum_of(*parsed, token, *before));
-      difference -= sum;
-    }
-    tree.add(leaf, difference);
-    stale.push_back(leaf);
-    if (--left > 0) return true;
-    range.from = key_after(std::string(bytes));
-    ended = false;
-    return false;
-  };
-  status = snapshot->visit_unflushed(range, visit);
-}
+struct Leaves::UnflushedReader {
+  KeyRange range;
+  MerkleTree tree;
+  std::vector<uint32_t> stale = {};
+  bool ended = false;
+  Status status = {};
 
-void Leaves::walk_over_unflushed(const std::shared_ptr<UnflushedWalk>& walk) {
-  tasks_.run(
-      Lane::read, [walk, bits = partition_bits_] { walk->take_slice(bits); },
-      [this, walk] {
-        if (walk->status && !walk->ended) return walk_over_unflushed(walk);
-        end_walk_over_unflushed(*walk);
-      });
-}
-
-void Leaves::end_walk_over_unflushed(UnflushedWalk& walk) {
-  const auto found = partitions_.find(walk.key);
-  if (found != partitions_.end() && found->second.walk == walk.walk) {
-    Partition& partition = found->second;
-    // The walk over all data finds what cannot be read, and tells of it.
-    if (!walk.status) return begin_walk_over_data(walk.key, std::nullopt);
-    partition.walked = false;
-    // A memtable that the start recovered may have been flushed meanwhile, without any rows.
-    partition.is_stored = engine_.snapshot()->flushed() == walk.snapshot->flushed();
-    for (const uint32_t leaf : walk.stale) partition.stale.add(leaf);
-    became_ready(&partition, walk.tree);
+  /// Runs off the loop.
+  void read_slice(const EngineSnapshot& snapshot, unsigned partition_bits) {
+    size_t left = thresholds.walk_slice_keys;
+    ended = true;
+    const auto visit = [&](BytesView bytes, const std::optional<SharedBytes>& before,
+                           const std::optional<BytesView>& now) -> Result<bool> {
+      const auto parsed = parse_record_key(bytes);
+      if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
+      const Token token = token_of(parsed->keyspace, parsed->name);
+      const uint32_t leaf = MerkleTree::leaf_of(token, partition_bits);
+      LeafSum difference;
+      if (now) {
+        KV_ASSIGN(const LeafSum sum, sum_of(*parsed, token, SharedBytes(nullptr, *now)));
+        difference += sum;
+      }
+      if (before) {
+        KV_ASSIGN(const LeafSum sum, sum_of(*parsed, token, *before));
+        difference -= sum;
+      }
+      tree.add(leaf, difference);
+      stale.push_back(leaf);
+      if (--left > 0) return true;
+      range.from = key_after(std::string(bytes));
+      ended = false;
+      return false;
+    };
+    status = snapshot.visit_unflushed(range, visit);
   }
-  go_on();
+};
+
+/// Builds the tree from the rows of the last flush, and from what was written since. Returns true
+/// if all data must be read instead; that walk finds and reports what cannot be read.
+Task<bool> Leaves::add_unflushed(PartitionKey key, std::shared_ptr<const EngineSnapshot> snapshot,
+                                 MerkleTree rows) {
+  const uint64_t walk = partitions_.at(key).walk;
+  UnflushedReader reader{partition_range(Space::own, key), std::move(rows)};
+  do {
+    auto work = [snapshot, bits = partition_bits_, lent = std::move(reader)]() mutable {
+      lent.read_slice(*snapshot, bits);
+      return std::move(lent);
+    };
+    reader = co_await run_on_lane(tasks_, Lane::read, std::move(work));
+  } while (reader.status && !reader.ended);
+  Partition* const partition = find_walked(key, walk);
+  if (partition == nullptr) co_return false;
+  if (!reader.status) co_return true;
+  partition->walked = false;
+  // A memtable that the start recovered may have been flushed meanwhile, without any rows.
+  partition->is_stored = engine_.snapshot()->flushed() == snapshot->flushed();
+  for (const uint32_t leaf : reader.stale) partition->stale.add(leaf);
+  became_ready(partition, reader.tree);
+  co_return false;
 }
 
-void Leaves::begin_walk_over_data(const PartitionKey& key, std::optional<MerkleTree> rows) {
-  Partition& partition = partitions_.at(key);
-  partition.fresh.emplace(partition_bits_);
-  const uint64_t walk_number = partition.walk = ++walks_;
-  auto scanned = std::make_shared<MerkleTree>(partition_bits_);
-  RangeWalk walk;
-  walk.range = partition_range(Space::own, key);
-  walk.slice_keys = thresholds.walk_slice_keys;
-  walk.visit = [scanned, bits = partition_bits_](BytesView bytes, BytesView value) -> Result<bool> {
-    const auto parsed = parse_record_key(bytes);
+struct Leaves::DataReader {
+  unsigned partition_bits;
+  MerkleTree tree{partition_bits};
+
+  Result<bool> visit(BytesView key, BytesView value) {
+    const auto parsed = parse_record_key(key);
     if (!parsed) return fail(ErrorKind::corrupt, "a key of own data does not parse");
     const Token token = token_of(parsed->keyspace, parsed->name);
     KV_ASSIGN(const LeafSum sum, sum_of(*parsed, token, SharedBytes(nullptr, value)));
-    scanned->add(MerkleTree::leaf_of(token, bits), sum);
+    tree.add(MerkleTree::leaf_of(token, partition_bits), sum);
     return true;
-  };
-  walk.paused = [this, key, walk_number, scanned, rows = std::move(rows)](
-                    bool ended, const Status& status) mutable {
-    if (ended) end_walk_over_data(key, walk_number, *scanned, std::move(rows), status);
-    return true;
-  };
-  begin_walk(engine_, tasks_, std::move(walk));
-}
-
-void Leaves::end_walk_over_data(const PartitionKey& key, uint64_t walk, const MerkleTree& scanned,
-                                std::optional<MerkleTree> rows, const Status& status) {
-  const auto found = partitions_.find(key);
-  if (found != partitions_.end() && found->second.walk == walk) {
-    Partition& partition = found->second;
-    Checked checked = std::move(partition.checked);
-    partition.checked = nullptr;
-    partition.walked = false;
-    if (status) {
-      // The rows of a tree that was there are what it was, but for those known to be stale.
-      const bool was_ready = partition.tree.has_value();
-      if (was_ready) rows = std::move(partition.tree);
-      became_ready(&partition, scanned);
-      const MerkleTree& now = *partition.tree;
-      std::vector<uint32_t> wrong;
-      const bool are_equal = rows && *rows == now;
-      for (uint32_t leaf = 0; !are_equal && leaf < now.leaf_count(); ++leaf) {
-        if (rows && rows->sum(leaf) == now.sum(leaf)) continue;
-        partition.stale.add(leaf);
-        if (was_ready && rows->leaf(leaf) != now.leaf(leaf)) wrong.push_back(leaf);
-      }
-      if (checked) checked(std::move(wrong));
-    } else {
-      became_unreadable(key, &partition, status.error());
-      if (checked) checked(fail(status.error()));
-    }
   }
-  go_on();
-}
+};
 
-void Leaves::go_on() {
-  running_ = false;
-  begin_next();
+/// Builds the tree from all of the partition's data. It then marks the leaves that differ from
+/// `rows` or from the previous tree as stale, and ends the partition's check, if there is one.
+Task<> Leaves::read_data(PartitionKey key, std::optional<MerkleTree> rows) {
+  Partition* partition = &partitions_.at(key);
+  partition->fresh.emplace(partition_bits_);
+  const uint64_t walk = partition->walk = ++walks_;
+  DataReader scanned{partition_bits_};
+  const WalkResult walked =
+      co_await walk_range(engine_, tasks_, {.range = partition_range(Space::own, key)}, &scanned);
+  partition = find_walked(key, walk);
+  if (partition == nullptr) co_return;
+  const Checked checked = std::exchange(partition->checked, nullptr);
+  partition->walked = false;
+  if (!walked.status) {
+    became_unreadable(key, partition, walked.status.error());
+    if (checked) checked(fail(walked.status.error()));
+    co_return;
+  }
+  // The rows of a tree that was there are what it was, but for those known to be stale.
+  const bool was_ready = partition->tree.has_value();
+  if (was_ready) rows = std::move(partition->tree);
+  became_ready(partition, scanned.tree);
+  const MerkleTree& now = *partition->tree;
+  std::vector<uint32_t> wrong;
+  const bool are_equal = rows && *rows == now;
+  for (uint32_t leaf = 0; !are_equal && leaf < now.leaf_count(); ++leaf) {
+    if (rows && rows->sum(leaf) == now.sum(leaf)) continue;
+    partition->stale.add(leaf);
+    if (was_ready && rows->leaf(leaf) != now.leaf(leaf)) wrong.push_back(leaf);
+  }
+  if (checked) checked(std::move(wrong));
 }
 
 void Leaves::became_ready(Partition* partition, const MerkleTree& scanned) {

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "libkv/base/lane_tasks.h"
+#include "libkv/base/task_group.h"
 #include "libkv/model/merkle_tree.h"
 #include "libkv/node/formats/leaf_rows.h"
 #include "libkv/storage/engine.h"
@@ -114,7 +115,7 @@ class Leaves {
   size_t unreadable() const;
   size_t building() const;
   /// Walks that run or wait: of those that are being built, and of those that are checked.
-  size_t walks() const { return wanted_.size() + (running_ ? 1 : 0); }
+  size_t walks() const { return wanted_.size() + walker_.size(); }
   size_t ready() const { return ready_; }
   /// Of all ready partitions.
   uint64_t keys() const;
@@ -149,21 +150,19 @@ class Leaves {
     bool strikes_old_mark = true, strikes_marks = false;
     Checked checked;
   };
-  struct UnflushedWalk;
+  struct RowReader;
+  struct UnflushedReader;
+  struct DataReader;
   Partition* find(const PartitionKey& key) const;
   static void add_to_trees(Partition& partition, const Change& change);
   void begin_reading();
   void begin_next();
-  void begin_walk_over_rows(const PartitionKey& key);
-  void end_walk_over_rows(const PartitionKey& key, uint64_t walk, StoredLeaves& rows,
-                          const std::shared_ptr<const EngineSnapshot>& snapshot,
-                          const Status& status);
-  void walk_over_unflushed(const std::shared_ptr<UnflushedWalk>& walk);
-  void end_walk_over_unflushed(UnflushedWalk& walk);
-  void begin_walk_over_data(const PartitionKey& key, std::optional<MerkleTree> rows);
-  void end_walk_over_data(const PartitionKey& key, uint64_t walk, const MerkleTree& scanned,
-                          std::optional<MerkleTree> rows, const Status& status);
-  void go_on();
+  Task<> walk_wanted();
+  Partition* find_walked(const PartitionKey& key, uint64_t walk);
+  Task<bool> read_rows(PartitionKey key, std::optional<MerkleTree>* known);
+  Task<bool> add_unflushed(PartitionKey key, std::shared_ptr<const EngineSnapshot> snapshot,
+                           MerkleTree rows);
+  Task<> read_data(PartitionKey key, std::optional<MerkleTree> rows);
   bool is_wanted(const PartitionKey& key) const;
   void became_ready(Partition* partition, const MerkleTree& scanned);
   void became_unreadable(const PartitionKey& key, Partition* partition, const Error& error);
@@ -183,9 +182,9 @@ class Leaves {
   std::set<PartitionKey> written_;   // Flushes of this life have, or will have, rows of these.
   std::deque<PartitionKey> wanted_;  // To be walked, one after another.
   std::map<PartitionKey, std::unordered_set<Token>> ingests_;
-  bool running_ = false;
   uint64_t walks_ = 0;
   size_t ready_ = 0;
+  TaskGroup walker_;  // It has at most one task.
 };
 
 /// Which leaf of its partition a key falls in.

@@ -1,65 +1,40 @@
 #include "libkv/node/store/range_walk.h"
 
-#include <memory>
 #include <utility>
 
 namespace kv {
 
-namespace {
-
-struct RunningWalk {
-  RangeWalk plan;
-  std::unique_ptr<EngineIterator> iterator;
-  bool ended = false;
-  Status status;
-};
-
-bool pass_over_damage(RunningWalk* walk) {
-  const Status status = walk->iterator->status();
-  if (status || !walk->plan.damaged) return false;
-  const std::optional<KeyRange> keys = walk->iterator->unreadable();
-  if (!walk->iterator->pass_over()) return false;
-  walk->plan.damaged(status.error(), keys);
-  return true;
+RangeWalk::RangeWalk(Engine& engine, LaneTasks& tasks, WalkOptions options) : tasks_(tasks) {
+  if (!options.snapshot && options.values != Values::with_keys)
+    options.snapshot = engine.snapshot();
+  cursor_->iterator = options.snapshot
+                          ? options.snapshot->iterate(options.range, false, options.values)
+                          : engine.iterate(options.range);
+  cursor_->options = std::move(options);
 }
 
-void run_slice(RunningWalk* walk) {
-  for (size_t i = 0; i < walk->plan.slice_keys; ++i) {
-    if (!walk->iterator->valid()) {
-      if (pass_over_damage(walk)) continue;
-      walk->ended = true;
-      walk->status = walk->iterator->status();
-      return;
+void RangeWalk::Cursor::read_slice(const std::function<Result<bool>(BytesView, BytesView)>& visit) {
+  for (size_t i = 0; i < options.slice_keys && has_more; ++i) {
+    if (!iterator->valid()) {
+      has_more = skip_damage();
+      if (!has_more) result.status = iterator->status();
+      continue;
     }
-    auto goes_on = walk->plan.visit(walk->iterator->key(), walk->iterator->value());
-    if (!goes_on || !*goes_on) {
-      walk->ended = true;
-      if (!goes_on) walk->status = fail(std::move(goes_on).error());
-      return;
-    }
-    walk->iterator->next();
+    const Result<bool> wants_more = visit(iterator->key(), iterator->value());
+    if (!wants_more) result.status = fail(wants_more.error());
+    has_more = wants_more.value_or(false);
+    if (has_more) iterator->next();
   }
 }
 
-void continue_walk(LaneTasks& tasks, const std::shared_ptr<RunningWalk>& walk) {
-  tasks.run(
-      Lane::read, [walk] { run_slice(walk.get()); },
-      [&tasks, walk] {
-        if (walk->ended) walk->iterator.reset();
-        const bool goes_on = !walk->plan.paused || walk->plan.paused(walk->ended, walk->status);
-        if (goes_on && !walk->ended) continue_walk(tasks, walk);
-      });
-}
-
-}  // namespace
-
-void begin_walk(Engine& engine, LaneTasks& tasks, RangeWalk walk) {
-  auto running = std::make_shared<RunningWalk>();
-  if (!walk.snapshot && walk.values != Values::with_keys) walk.snapshot = engine.snapshot();
-  running->iterator = walk.snapshot ? walk.snapshot->iterate(walk.range, walk.reverse, walk.values)
-                                    : engine.iterate(walk.range, walk.reverse);
-  running->plan = std::move(walk);
-  continue_walk(tasks, running);
+bool RangeWalk::Cursor::skip_damage() {
+  const Status status = iterator->status();
+  if (status || !options.skips_damage) return false;
+  std::optional<KeyRange> keys = iterator->unreadable();
+  if (!iterator->pass_over()) return false;
+  result.damage.push_back(status.error());
+  result.damaged_keys.push_back(std::move(keys));
+  return true;
 }
 
 }  // namespace kv

@@ -11,6 +11,7 @@
 #include "libkv/meta/lane_commit.h"
 #include "libkv/node/store/durable_queue.h"
 #include "libkv/node/store/leaves.h"
+#include "libkv/node/store/range_walk.h"
 #include "libkv/node/store/recent_writes.h"
 #include "libkv/node/store/write_gate.h"
 #include "libkv/storage/engine.h"
@@ -31,6 +32,11 @@ struct ReplicaStore {
   /// Writes rows of the metadata beside the loop, then tells `done`.
   void commit(MetaTransaction rows, std::function<void(const Status&)> done) {
     commit_on_lane(tasks, meta, std::move(rows), std::move(done));
+  }
+  /// Walks over a range to its end (range_walk.h).
+  template <typename Visitor>
+  Task<WalkResult> walk(WalkOptions options, Visitor* visitor) {
+    return walk_range(engine, tasks, std::move(options), visitor);
   }
 
   /// True if only deletes are taken. `disk_is_full` is up to a second late, in which values could

@@ -12,6 +12,7 @@ unit_tests += {'node': files(
   'formats/key_layout_test.cc',
   'maintenance/debts_test.cc',
   'maintenance/hint_test.cc',
+  'maintenance/keyspace_census_test.cc',
   'maintenance/mending_test.cc',
   'maintenance/moves_test.cc',
   'maintenance/purges_test.cc',
@@ -26,5 +27,6 @@ unit_tests += {'node': files(
   'requests/scan_merge_test.cc',
   'requests/waiting_requests_test.cc',
   'store/leaves_test.cc',
+  'store/range_walk_test.cc',
   'store/write_gate_test.cc',
 )}
