@@ -1,3 +1,7 @@
+// libsodium has base64, too, but it runs in constant time, and takes three times as long: 5.4 ns
+// for each byte instead of 1.8 to encode, and 7.5 instead of 2.6 to decode. With binary values of
+// 1 kB, that would add over half to the processor time of `kv-scan --jsonl`, and a fifth to that of
+// `kv-put --jsonl`.
 #include "libkv/base/base64.h"
 
 #include <array>
