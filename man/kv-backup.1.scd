@@ -41,8 +41,8 @@ usually for tens of milliseconds, but none fails. A pause lasts at most 500 ms, 
 of a transaction's timeout. Pauses take at most a tenth of the time. The copy is incomplete if the command has not caught up after
 a minute plus three times the duration of its scan. *kv-backup* needs disk space for a second copy of the keyspace's file.
 
-During an upgrade, the commands may be unable to check completeness. They then warn and exit 0, and *kv-backup* marks ap keyspaces
-as _unchecked_.
+Both commands exit 2 if the coordinator is too old to check completeness. An earlier release saved such ap keyspaces and marked them
+as _unchecked_, so they may lack writes.
 
 ## Incremental backups
 

@@ -148,7 +148,6 @@ std::string manifest_text(const Backup& backup, BytesView map_bytes) {
            << (saved.transactions == SavedTransactions::whole ? " whole\n" : " torn\n");
   for (const auto& [name, saved] : backup.saved) {
     if (saved.may_lack_writes) text << "incomplete " << name << '\n';
-    if (saved.is_unchecked) text << "unchecked " << name << '\n';
   }
   for (const auto& [name, why] : backup.omitted)
     text << "lacks " << name << ' ' << to_string(why) << '\n';

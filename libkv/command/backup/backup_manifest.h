@@ -32,7 +32,7 @@ struct SavedKeyspace {
   std::vector<std::optional<uint64_t>> files;
   SavedTransactions transactions = SavedTransactions::unrecorded;
   bool may_lack_writes = false;  ///< Members that could have acknowledged some were not read.
-  bool is_unchecked = false;     ///< A coordinator of version 0.6.0 could not find that out.
+  bool is_unchecked = false;     ///< 0.7.0 saved it through a coordinator that could not tell.
 
   bool is_incomplete() const { return may_lack_writes || transactions == SavedTransactions::torn; }
   bool is_known_complete() const { return !is_incomplete() && !is_unchecked; }

@@ -40,10 +40,7 @@ Result<SavedFile> stream_keys(Session& session, const LiveScanOptions& scan, Dum
   LiveKeys keys(session, scan);
   KV_TRY(writer.write_keys(keys));
   keys.scan().warn_if_doubtful(messages);
-  return SavedFile{.summary = keys.summary(),
-                   .why_torn = {},
-                   .gap = keys.scan().gap(),
-                   .is_unchecked = keys.scan().is_unchecked()};
+  return SavedFile{.summary = keys.summary(), .why_torn = {}, .gap = keys.scan().gap()};
 }
 
 /// A key may have to be read again until the end, so nothing is written before all are read.
@@ -99,7 +96,6 @@ Result<ExitCode> dump_cluster(const DumpOptions& options, const ClientFlags& fla
   }
   KV_TRY(writer.finish(!dumped->gap.empty()));
   if (!dumped->gap.empty()) messages.say("warning: the dump is incomplete: " + dumped->gap);
-  if (dumped->is_unchecked) warn_of_unchecked_scan(keyspace.name, messages);
   KV_TRY(output.finish());
   messages.say(dumped->summary);
   return ExitCode::done;

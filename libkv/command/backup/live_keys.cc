@@ -19,11 +19,6 @@ msg::ClientScan dump_request(const Session& session, const LiveScanOptions& opti
 
 }  // namespace
 
-void warn_of_unchecked_scan(const std::string& keyspace, const Messages& messages) {
-  messages.say("warning: a coordinator of an earlier release has read keyspace " + keyspace +
-               ", so writes that are still hints may be missing: upgrade all members");
-}
-
 LiveKeys::LiveKeys(Session& session, const LiveScanOptions& options)
     : session_(session),
       scan_(session, dump_request(session, options),

@@ -29,9 +29,6 @@ struct LiveScanOptions {
   bool accepts_gaps() const { return sloppy || r.count != 0; }
 };
 
-/// Says that a coordinator could not check whether the keyspace was read completely.
-void warn_of_unchecked_scan(const std::string& keyspace, const Messages& messages);
-
 class LiveKeys final : public KeySource {
  public:
   /// The session must outlive this.

@@ -41,7 +41,7 @@ class BackupRun {
         !written && written.error().kind == ErrorKind::no_space && options_.keep;
     if (needs_room && !can_be_complete(map)) {
       written.error().what +=
-          "; --keep has removed nothing, because a new backup would be incomplete or unchecked";
+          "; --keep has removed nothing, because a new backup would be incomplete";
     } else if (needs_room) {
       // A complete run would remove these, too. One whole backup stays in any case.
       KV_ASSIGN(const size_t removed,
@@ -89,7 +89,7 @@ class BackupRun {
       if (is_being_restored(&keyspace)) return false;
       session_.use_keyspace(keyspace.name);
       LiveKeys keys(session_, {.shows_progress = false});
-      return keys.next() && (keyspace.kind == KeyspaceKind::cp || !keys.scan().is_unchecked());
+      return keys.next().has_value();
     });
   }
 
@@ -209,8 +209,6 @@ class BackupRun {
     saved.files.back() = file.checksum;
     saved.may_lack_writes = !file.gap.empty();
     if (saved.may_lack_writes) gaps_[name] = file.gap;
-    saved.is_unchecked = file.is_unchecked && keyspace.kind == KeyspaceKind::ap;
-    if (saved.is_unchecked) warn_of_unchecked_scan(name, messages_);
     inform(file.summary);
     if (keyspace.kind == KeyspaceKind::cp) saved.transactions = SavedTransactions::whole;
     return file.why_torn.empty() ? Status() : note_torn(name, file.why_torn);

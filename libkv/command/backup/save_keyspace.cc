@@ -146,7 +146,6 @@ class KeyspaceSave {
 
   void note_coverage(const MergedScan& scan) {
     if (saved_.gap.empty()) saved_.gap = scan.gap();
-    saved_.is_unchecked |= scan.is_unchecked();
   }
 
   Status scan_all() {

@@ -30,7 +30,6 @@ struct SavedFile {
   std::string why_torn;
   /// Why it may lack acknowledged writes. Empty if it does not.
   std::string gap;
-  bool is_unchecked = false;  ///< As in MergedScan.
 };
 
 /// REQUIRES: the session uses the keyspace, and the store has begun a backup.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/model/release.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
@@ -92,17 +93,17 @@ bool MergedScan::lowers_quorum(const AskedPage& asked, const msg::ScanDone& done
   return lowers;
 }
 
-void MergedScan::note_coverage(const msg::ScanDone& done) {
-  is_unchecked_ |= done.coverage == msg::Coverage::unchecked;
-  if (!gap_.empty()) return;
+Status MergedScan::note_coverage(const msg::ScanDone& done) {
+  if (done.coverage == msg::Coverage::unchecked)
+    return fail(ErrorKind::invalid, "the coordinator runs " + too_old_text() +
+                                        ", which cannot check that a scan is complete: upgrade it");
+  if (!gap_.empty()) return {};
   if (done.coverage == msg::Coverage::incomplete) {
     gap_ = done.detail;
   } else if (done.doubtful > 0) {
     gap_ = "some replicas have lost data, or have transactions that cannot be settled";
-  } else if (done.coverage == msg::Coverage::unchecked &&
-             (has_lowered_quorum_ || whole_.request().coverage == msg::Coverage::incomplete)) {
-    gap_ = "too few replicas may have answered";
   }
+  return {};
 }
 
 Result<std::optional<msg::KeyRecord>> MergedScan::read_key(BytesView key) {
@@ -113,7 +114,7 @@ Result<std::optional<msg::KeyRecord>> MergedScan::read_key(BytesView key) {
     msg::ScanDone done = asked.page.wait();
     if (lowers_quorum(asked, done)) continue;
     KV_TRY(cursor.take(done));
-    note_coverage(done);
+    KV_TRY(note_coverage(done));
     if (!done.records.empty()) return std::move(done.records.front());
   }
   return std::nullopt;
@@ -150,7 +151,7 @@ Status MergedScan::take_pages() {
     }
     const uint32_t known_doubtful = stream.cursor.doubtful();
     KV_TRY(stream.cursor.take(done));
-    note_coverage(done);
+    KV_TRY(note_coverage(done));
     streams_doubtful_ += stream.cursor.doubtful() - known_doubtful;
     whole_.expect_keyspace(done.keyspace);
     if (done.more && stream_count_ == 1) span_ = done.span;

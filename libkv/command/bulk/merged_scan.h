@@ -39,10 +39,12 @@ class MergedScan {
     bool reads_what_is_left = false;
   };
 
-  /// `request` says how to scan, and must not be in reverse. The session must outlive the scan.
+  /// `request` says how to scan. It must ask for a check of coverage, and must not be in reverse.
+  /// The session must outlive the scan.
   MergedScan(Session& session, const msg::ClientScan& request, Options options);
 
-  /// Returns the next key, or nothing at the end. Errors: those of ScanCursor::take().
+  /// Returns the next key, or nothing at the end. Errors: those of ScanCursor::take(); invalid if a
+  /// coordinator has not checked a page's coverage.
   Result<std::optional<Row>> next();
   /// Sets whether the pages that are not asked for yet have outlines in place of values.
   void set_outlined(bool outlined) { outlined_ = outlined; }
@@ -53,8 +55,6 @@ class MergedScan {
   void warn_if_doubtful(const Messages& messages) const;
   /// Returns why the pages so far may lack acknowledged writes, or an empty string.
   const std::string& gap() const { return gap_; }
-  /// Returns true if a coordinator has not checked a page for that.
-  bool is_unchecked() const { return is_unchecked_; }
 
  private:
   struct Page {
@@ -80,7 +80,7 @@ class MergedScan {
 
   AskedPage ask(size_t stream, msg::ClientScan request);
   bool lowers_quorum(const AskedPage& asked, const msg::ScanDone& done);
-  void note_coverage(const msg::ScanDone& done);
+  Status note_coverage(const msg::ScanDone& done);
   void open_streams(size_t count);
   size_t fitting_streams() const;
   size_t page_records(bool outlined) const;
@@ -97,7 +97,7 @@ class MergedScan {
   bool outlined_;
   PartitionSpan span_;  // Of the whole range. Unset until a page has told it.
   size_t stream_count_ = 1, next_stream_count_ = 1;
-  bool has_lowered_quorum_ = false, is_unchecked_ = false;
+  bool has_lowered_quorum_ = false;
   std::string gap_;
   uint64_t bytes_since_opening_ = 0;
   SharedBytes last_key_;  // The last one that was returned.
