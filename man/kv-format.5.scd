@@ -154,7 +154,7 @@ Other tables and rows are absent until they are first written. Numbers in values
 :  msgpack: [epoch, promised counter, its member, accepted counter, its member, map as bin, or nil]
 |  gossip
 :  capabilities
-:  msgpack: [member, bits, ...], as each member last reported them. 0.7.0 does not read it, and writes 2046 for each member at its start, for a return to 0.6.0
+:  msgpack: [member, bits, ...], as each member last reported them. Only releases before 0.7.0 read it, and 0.8.0 does not write it
 |  gossip
 :  known\_members
 :  msgpack: [member, ...] of all maps that this kv-gossip or its peers have had, from 0.5.0 on
@@ -537,7 +537,7 @@ file NAME FILE HASH   for each dump, base and delta of keyspace NAME, in order;
 transactions NAME S   since 0.5.0, if it has transactions, as every cp keyspace has
                       since 0.7.0; S is whole or torn
 incomplete NAME       since 0.7.0, if it may lack acknowledged writes
-unchecked NAME        since 0.7.0, if a coordinator of 0.6.0 could not check that
+unchecked NAME        only by 0.7.0, if a coordinator of 0.6.0 could not check that
 lacks NAME REASON     failed, dropped, excluded or unselected
 check HASH            hash(all bytes before this line)
 ```

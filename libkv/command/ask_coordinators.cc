@@ -64,9 +64,6 @@ std::vector<Result<Report>> ask_each(const Client& client, const std::vector<Que
 }
 
 Result<ClusterMap> map_in(const Report& answer) {
-  // A coordinator of 0.6.0 leaves the flags for transactions out of "map".
-  for (const char* field : {"map_4", "whole_map"})
-    if (answer.find(field) != nullptr) return decode_map(text_at(answer, {field}));
   return decode_map(text_at(answer, {"map"}));
 }
 

@@ -34,10 +34,7 @@ LinearizableKeys::Next LinearizableKeys::put(PeerId client, msg::ClientPut&& req
   }
   if (request.w != 0)
     return invalid("W cannot be set in a cp keyspace: writes always need a majority");
-  const bool overrides_ttl = request.never_expires && keyspace.ttl != Duration::zero();
-  RegisterRequest change(std::move(request), now);
-  change.overrides_ttl = overrides_ttl;
-  return join_rounds(client, std::move(change), keyspace, now);
+  return join_rounds(client, RegisterRequest(std::move(request), now), keyspace, now);
 }
 
 LinearizableKeys::Next LinearizableKeys::get(PeerId client, msg::ClientGet&& request,

@@ -38,7 +38,6 @@ template <typename Write>
 void set_expiry(const ExpiryOptions& options, Write* write) {
   write->ttl = carried_ttl(options.ttl);
   write->never_expires = options.never;
-  if (options.never) write->expires_at = kNeverExpires;
 }
 
 /// Says whether an edit starts the keyspace's time to live again for a value that expires.

@@ -37,7 +37,7 @@ Result<std::unique_ptr<GossipService>> GossipService::open(Environment& environm
                                                            const MemberInfo& self,
                                                            const GossipSettings& settings) {
   GossipStore store(directory.meta());
-  KV_ASSIGN(GossipStore::Contents contents, store.open(environment.entropy(), self.number));
+  KV_ASSIGN(GossipStore::Contents contents, store.open(environment.entropy()));
   if (contents.map) KV_TRY(directory.bind(contents.map->cluster));
   const Instant now = environment.clock.now();
   GossipActions actions;

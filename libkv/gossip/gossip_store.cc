@@ -115,7 +115,7 @@ Status GossipStore::read_starts(DaemonKind daemon, std::vector<StartRow>* starts
   return {};
 }
 
-Result<GossipStore::Contents> GossipStore::open(uint64_t start_name, MemberNumber self) {
+Result<GossipStore::Contents> GossipStore::open(uint64_t start_name) {
   Contents contents;
   KV_ASSIGN(contents.start_number, read_start_number());
   KV_ASSIGN(contents.map, read_map());
@@ -124,21 +124,7 @@ Result<GossipStore::Contents> GossipStore::open(uint64_t start_name, MemberNumbe
   KV_TRY(read_starts(DaemonKind::gossip, &contents.starts));
   KV_ASSIGN(contents.lineage, begin_start(meta_, {}, start_name));
   ++contents.start_number;
-  MetaTransaction transaction;
-  KV_TRY(add(Persist{OwnStartRow{contents.start_number}}, WallTime{}, &transaction));
-  // A kv-gossip that goes back to 0.6.0 would otherwise take itself, and members that are down, for
-  // older ones.
-  std::set<MemberNumber> members = {self};
-  if (contents.map)
-    for (const MemberInfo& member : contents.map->members) members.insert(member.number);
-  MsgpackWriter row;
-  row.array(2 * members.size());
-  for (const MemberNumber member : members) {
-    row.unsigned_integer(member);
-    row.unsigned_integer(kBitsOfRelease6);
-  }
-  transaction.put(kTable, "capabilities", row.take());
-  KV_TRY(meta_.commit(transaction));
+  KV_TRY(commit(Persist{OwnStartRow{contents.start_number}}, WallTime{}));
   return contents;
 }
 

@@ -49,7 +49,7 @@ class GossipStore {
 
   /// Reads everything and durably raises the start number: contents hold the raised one.
   /// `start_name`: a random number.
-  Result<Contents> open(uint64_t start_name, MemberNumber self);
+  Result<Contents> open(uint64_t start_name);
   /// Durable when it returns.
   Status commit(const Persist& persist, WallTime wall);
   /// Returns the first epoch that this store has had, and the latest ones.

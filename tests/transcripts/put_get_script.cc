@@ -116,7 +116,6 @@ class PutGetScript final : public RingScript {
       merged.id = take("merge", words[1]);
       merged.answer = answer;
       merged.epoch = epoch;
-      merged.names_older = true;
       const std::string older = words.has("older") ? "b" : words.value("older");
       merged.older_remain = !older.empty();
       if (merged.older_remain) merged.older = record_of(older).context;

@@ -28,9 +28,7 @@ Report arguments_of(const WantedKeyspace& keyspace) {
   if (keyspace.r) arguments.set("r", *keyspace.r);
   if (keyspace.w) arguments.set("w", *keyspace.w);
   if (keyspace.kind == KeyspaceKind::cp) arguments.set("kind", "cp");
-  // A coordinator of 0.6.0 needs both arguments.
-  if (keyspace.kind == KeyspaceKind::cp || keyspace.needs_transactions)
-    arguments.set("transactions", true).set("large_transactions", true);
+  if (keyspace.needs_transactions) arguments.set("transactions", true);
   if (keyspace.bytes_max != 0) arguments.set("bytes_max", keyspace.bytes_max);
   if (keyspace.strict) arguments.set("strict", true);
   if (!keyspace.counts.empty()) {

@@ -294,9 +294,7 @@ std::string release_seen(const ClusterSurvey& survey, const MemberSurvey& member
   for_each_view(survey, member.member, [&](MemberNumber, const SeenMember& row) {
     if (release.empty()) release = row.release;
   });
-  // Only a member whose daemons are all of this release reports its own.
-  const bool is_previous = release.empty() && member.cluster && !has_old_view(member);
-  return is_previous ? release_text(kOldestServedRelease) : release;
+  return release;
 }
 
 }  // namespace kv

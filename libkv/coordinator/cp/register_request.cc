@@ -5,7 +5,6 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/value_expiry.h"
-#include "libkv/model/ttl.h"
 
 namespace kv {
 
@@ -82,7 +81,6 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
   put.ttl = change.ttl;
   put.expires_at = change.expires_at;
   put.never_expires = !will_expire(change);  // The keyspace's time to live was applied already.
-  if (request.overrides_ttl) put.expires_at = kNeverExpires;
   put.condition = change.condition;
   put.version = change.version;
   put.in_doubt = request.in_doubt && !KV_PLANTED(hand_on_no_doubt);

@@ -50,7 +50,6 @@ struct RegisterRequest {
   std::vector<Ballot> made_in;
   bool has_all_rounds = true;  ///< False if an earlier try has not reported its rounds.
   bool handed_on = false;      ///< By another coordinator: it is not handed on again.
-  bool overrides_ttl = false;  ///< Its value never expires, although the keyspace has a ttl.
   bool traced = false;
   bool takes_word = false;  ///< Its client knows the message Underway.
   /// For a read of a snapshot: the counts when its pass began.

@@ -24,8 +24,6 @@ constexpr Duration kRelapsesKept = 10min;
 /// A reported member is probed by so many of the coordinators that follow it by number.
 constexpr size_t kWitnesses = 8;
 constexpr Duration kSuspiciousTimeMin = 5ms;
-/// Older releases ignore the verdict, and drop the reports that they relay.
-constexpr Release kFirstReleaseWithVerdicts = 7;
 
 /// Returns the other members of the member's data centre, beginning with the one after it.
 Members neighbours_of(const ClusterMap& map, const MemberInfo& member) {
@@ -37,13 +35,6 @@ Members neighbours_of(const ClusterMap& map, const MemberInfo& member) {
   std::rotate(neighbours.begin(), std::ranges::upper_bound(neighbours, member.number),
               neighbours.end());
   return neighbours;
-}
-
-bool has_old_member(const View& view) {
-  return std::ranges::any_of(view.liveness, [](const auto& each) {
-    return each.second.liveness != Liveness::down &&
-           is_too_old(each.second.release, kFirstReleaseWithVerdicts);
-  });
 }
 
 /// Returns the running members of the member's data centre, beginning with the one after it.
@@ -91,14 +82,12 @@ bool are_independent(const ClusterMap& map, MemberNumber member, const Members& 
 }  // namespace
 
 bool SlowVerdict::on_view(const View& view, Instant now) {
-  const bool is_possible = !has_old_member(view);
-  const auto reporters = is_possible ? reporters_in(view) : std::map<MemberNumber, Members>();
-  peers_ = is_possible ? running_neighbours_of(view, own_member_) : Members();
+  peers_ = running_neighbours_of(view, own_member_);
   reported_.clear();
   witnessed_.clear();
   for (const MemberNumber member : skipped_) histories_[member].skipped_at = now;
   Members skipped;
-  for (const auto& [member, its_reporters] : reporters) {
+  for (const auto& [member, its_reporters] : reporters_in(view)) {
     Members witnesses = running_neighbours_of(view, member);
     witnesses.resize(std::min(witnesses.size(), kWitnesses));
     reported_.push_back(member);

@@ -84,7 +84,6 @@ void ChangePolls::poll_intents(Poll poll, KeyspaceId keyspace) {
     if (const auto key = parse_record_key(engine_key); key && key->keyspace == keyspace)
       told.keys.emplace_back(key->name);
   }
-  told.of_intents = true;
   told.knows_intents = !has_lost_data && knows_intents_();
   told.epoch = core_.epoch();
   core_.answers.answer(poll.asker, told);

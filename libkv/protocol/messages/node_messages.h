@@ -74,7 +74,6 @@ struct Mint {
   bool must_not_grow = false;
   bool restores = false;  ///< As in ClientPut.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s, t)
-  static constexpr size_t kLaterFields = 1;
 };
 
 struct MintMade {
@@ -127,11 +126,10 @@ struct Merged {
   bool older_remain = false;
   CausalContext older;       ///< Then: the dots of those.
   Hash128 digest;            ///< Of the record as it is now.
-  bool names_older = true;   ///< Only 0.6.0 reads it.
+  bool names_older = true;   ///< Unused. It keeps its place on the wire.
   bool provisional = false;  ///< As in MintMade.
   bool stops = false;        ///< As in MintMade.
   KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// Before a put is made again: does this member know it? From now on the member refuses its
@@ -218,7 +216,6 @@ struct ScanPage {
   PartitionSpan span = {};        ///< If set, only these are read.
   bool hints_only = false;        ///< The member's own records are not needed.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
-  static constexpr size_t kLaterFields = 1;
 };
 
 struct KeyRecord {
@@ -291,10 +288,9 @@ struct RegisterTold {
       ancestors;             ///< Of `record`, its own ballot first, if they were asked for.
   bool is_at_limit = false;  ///< The kv-node has used up its share of the keyspace's bytes_max.
   /// For a read: the process's run, the writes that it has made, and a number that is not below
-  /// that of the key's last write. 0.6.0 leaves them 0.
+  /// that of the key's last write.
   uint64_t run = 0, writes = 0, last_write = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
-  static constexpr size_t kLaterFields = 3;
 };
 
 /// Which of these keys have changed since a position of the node's ring? Answered by ChangesPolled.
@@ -325,7 +321,7 @@ struct ChangesPolled {
   bool lost = false;        ///< The changes since the given position are unknown.
   bool overflowed = false;  ///< They are lost because there were too many.
   std::vector<std::string> keys;
-  bool of_intents = false;     ///< Only 0.6.0 reads it.
+  bool of_intents = false;     ///< Unused. It keeps its place on the wire.
   bool knows_intents = false;  ///< It has found all intents from before its start.
   Epoch epoch = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j)

@@ -102,10 +102,10 @@ struct TreeLeavesTold {
   bool refilling = false;                             ///< The copy lacks something that it had.
   uint8_t level = 0;  ///< That these are nodes of; 0: they are leaves, whatever was asked for.
   std::string short_nodes;     ///< With TreeLeaves::salt: in place of `leaves`.
-  bool streams = false;        ///< It knows StreamPage and LeafKeys::all_leaves, and tells `keys`.
+  bool streams = false;        ///< Unused. It keeps its place on the wire.
   uint64_t keys = 0;           ///< Of the whole copy.
   bool in_doubt = false;       ///< As in TreeRootsTold.
-  bool copies_tables = false;  ///< Only 0.6.0 reads it.
+  bool copies_tables = false;  ///< Unused. It keeps its place on the wire.
   KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k)
 };
 
@@ -199,34 +199,24 @@ struct Fetched {
   KV_FIELDS(a, b, c, d, e)
 };
 
-/// A partition's records in key order. Linearizable ones are left out, and so are those that the
-/// asker holds. Answered by StreamPageTold.
+/// Only a kv-repair of 0.7.0 sends this request, with further fields. A kv-node refuses it, so that
+/// the sender fills the replica by an exchange instead of timing out.
 struct StreamPage {
   using Told = struct StreamPageTold;
   RequestId id = 0;
   Epoch epoch = 0;
-  PartitionKey partition;
-  KeyName after;               ///< Exclusive; 0 and empty: from the start.
-  KeyName last;                ///< Inclusive; 0 and empty: to the end.
-  uint32_t records_max = 0;    ///< To look at.
-  std::vector<uint64_t> held;  ///< The leaf_hash() of each key that the asker holds.
-  KV_FIELDS(a, b, c, d, e, f, g)
-};
-struct StreamedRecord {
-  KeyspaceId keyspace = 0;
-  SharedBytes key;
-  Record record;
-  KV_FIELDS(a, b, c)
+  KV_FIELDS(a, b)
 };
 struct StreamPageTold {
   RequestId id = 0;
   Answer answer = Answer::ok;
   Epoch epoch = 0;
+  // The remaining fields are never set, but 0.7.0 cannot decode the refusal without them.
   Round round = 0;
-  std::vector<StreamedRecord> records;
-  bool more = false;     ///< The partition may go on behind `end`.
-  KeyName end;           ///< With `more`: the page reaches up to this key.
-  uint32_t clients = 0;  ///< Requests of clients that the node had in the last second.
+  std::vector<uint8_t> records;
+  bool more = false;
+  KeyName end;
+  uint32_t clients = 0;
   KV_FIELDS(a, b, c, d, e, f, g, h)
 };
 
@@ -236,7 +226,8 @@ struct CopyRead {
   RequestId id = 0;
   Epoch epoch = 0;
   PartitionKey partition;
-  KeyName after, last;                      ///< As in StreamPage.
+  KeyName after;                            ///< Exclusive; 0 and empty: from the start.
+  KeyName last;                             ///< Inclusive; 0 and empty: to the end.
   uint32_t records_max = 0, bytes_max = 0;  ///< The last record may exceed `bytes_max`.
   bool hashes_only = false;
   KV_FIELDS(a, b, c, d, e, f, g, h)
@@ -330,7 +321,6 @@ struct OwedPaid {
   /// These have been compared with all other replicas for ring/row_sync.h. That ends no refill.
   std::vector<PartitionKey> synced = {};
   KV_FIELDS(a, b, c, d, e, f, g)
-  static constexpr size_t kLaterFields = 1;
 };
 
 /// What do moves of partitions wait for at this node? Answered by MoveStatusTold.

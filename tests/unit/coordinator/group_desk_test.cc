@@ -108,7 +108,6 @@ class RandomRing {
     msg::Merged merged;
     merged.id = merge.id;
     refuse_now_and_then(&merged);
-    merged.names_older = true;
     merged.provisional = one_in(10);
     merged.older_remain = one_in(15);
     if (merged.older_remain) merged.older.see(Dot{Actor(98, 1), 1});

@@ -224,7 +224,6 @@ class World {
     merge_into(&stored, merge.record);
     remember_dropped(&replica, before, stored.record);
     remember_dropped(&replica, merge.record, stored.record);
-    merged.names_older = true;
     merged.older = older_siblings(merge.record, stored.record);
     merged.older_remain = !merged.older.empty();
     replica.now.hint_for.insert(merge.hint_for.begin(), merge.hint_for.end());

@@ -14,7 +14,7 @@ class GossipStoreTest : public ::testing::Test {
   void keep(const Row& row) {
     ASSERT_TRUE(GossipStore(*meta_).commit(Persist{row}, WallTime()));
   }
-  GossipStore::Contents reopened() { return GossipStore(*meta_).open(1, 1).value(); }
+  GossipStore::Contents reopened() { return GossipStore(*meta_).open(1).value(); }
   static MapPointer map_of(Epoch epoch) {
     testing::SmallRing ring(1, 1, 1, 1);
     ring.map.cluster = {1, 2};

@@ -51,6 +51,7 @@ inline Report sample_cluster() {
                        .set("host", "h" + std::to_string(number))
                        .set("weight", 1)
                        .set("daemons", sample_daemons())
+                       .set("release", "0.7")
                        .set("endpoint", "ipc:///" + std::to_string(number))
                        .set("slots", 2)
                        .set("first_slots", 1));

@@ -32,7 +32,6 @@ class SlowVerdictTest : public ::testing::Test {
   Members reports_for(const std::vector<Duration>& requests, std::vector<Duration> probes = {}) {
     if (probes.empty()) probes = requests;
     make_cluster(std::string(requests.size() + 1, 'a'));
-    view_.liveness.at(2).release = release_of_2_;
     verdict_ = SlowVerdict(1);
     verdict_.on_view(view_, now_);
     std::map<MemberNumber, RecentTimes::Sum> answers;
@@ -54,7 +53,6 @@ class SlowVerdictTest : public ::testing::Test {
   }
 
   View view_;
-  Release release_of_2_ = kOwnRelease;
   Instant now_ = Instant() + 1h;
   SlowVerdict verdict_{1};
 };
@@ -85,14 +83,6 @@ TEST_F(SlowVerdictTest, NeedsTwoRacksIfThereAreAny) {
   EXPECT_EQ(verdict_with({1, 4}), Members{2});
   make_cluster("abaa");
   EXPECT_EQ(verdict_with({1, 3}), Members{2});
-}
-
-TEST_F(SlowVerdictTest, ThereIsNoneBesideAReleaseThatWouldIgnoreIt) {
-  make_cluster("aaaaa");
-  view_.liveness.at(5).release = 6;
-  EXPECT_EQ(verdict_with({1, 3}), Members{});
-  release_of_2_ = 6;
-  EXPECT_EQ(reports_for({80ms, 1ms}), Members{});
 }
 
 TEST_F(SlowVerdictTest, OneReportMakesOthersProbe) {

@@ -273,7 +273,7 @@ TEST_F(PutMachineTest, APutCoversNothingMoreAfterItsDeadline) {
   at_.now += put_.time_left;
   msg::Merged merged;
   merged.id = merge;
-  merged.names_older = merged.older_remain = true;
+  merged.older_remain = true;
   merged.older.see(Dot{Actor(2, 5), 1});
   machine_->on_answer(merged, at_, &next());
   EXPECT_TRUE(actions_.to_nodes.empty());
