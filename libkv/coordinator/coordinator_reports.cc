@@ -5,8 +5,44 @@
 #include "libkv/coordinator/client_routes.h"
 #include "libkv/coordinator/coordinator_service.h"
 #include "libkv/model/latency_report.h"
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_coordinator.h"
 
 namespace kv {
+
+namespace {
+
+Report replica_times_report(const Routing& routing, Instant now) {
+  Report replicas = Report::array();
+  for (const auto& [member, sum] : routing.recent_answers(now))
+    replicas.append(Report::object()
+                        .set("member", member)
+                        .set("answers", sum.count)
+                        .set("mean_us", microseconds_of(sum.mean()))
+                        .set("lasting_us", microseconds_of(sum.lasting))
+                        .set("typical_us", microseconds_of(sum.typical)));
+  return replicas;
+}
+
+Report avoided_report(const Routing& routing, Instant now) {
+  Report avoided = Report::array();
+  for (const auto& [member, latency] : routing.long_avoided(now))
+    avoided.append(Report::object().set("member", member).set("mean_us", microseconds_of(latency)));
+  return avoided;
+}
+
+Report stalls_report(const Routing& routing, const View& view) {
+  Report stalling = Report::array();
+  for (const auto& [member, liveness] : view.liveness) {
+    const auto [stalls, losses] = routing.stalls_of(member);
+    if (stalls == 0 || !view.is_up(member, DaemonKind::node)) continue;
+    stalling.append(
+        Report::object().set("member", member).set("stalls", stalls).set("losses", losses));
+  }
+  return stalling;
+}
+
+}  // namespace
 
 bool CoordinatorService::is_saturated(Instant now) {
   constexpr Duration kMeasuredTimeMin = 250ms;
@@ -71,40 +107,18 @@ MemberNumber CoordinatorService::slow_replica(const TrafficStats::Request& reque
   return answering_;
 }
 
-void CoordinatorService::report_load(const Report& arguments, const ClientAccess* asker,
-                                     Report* report) const {
-  report->set("waiting", admission_.waiting()).set("waiting_bytes", admission_.waiting_bytes());
-  report->set("unsent_bytes", unsent_.bytes()).set("denied", denials_.total());
-  report->set("frames_dropped", transport_.frames_dropped());
-  report->set("memory_limit_bytes", settings_.memory_bytes);
-  if (settings_.resident_bytes != nullptr)
-    report->set("resident_bytes", settings_.resident_bytes());
-  if (!watch_.map()) return;
-  traffic_.report_overload(*watch_.map(), event_at_, report);
-  if (arguments.find("traffic") != nullptr)
-    traffic_.report_details(*watch_.map(), asker, event_at_, report);
-}
-
 Report CoordinatorService::status(const Report& arguments, const ClientAccess* asker) const {
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", watch_.view().epoch());
-  if (asker != nullptr) report.set("asker_role", to_string(asker->role));
-  report.set("operations", operations()).set("operations_bytes", operations_bytes());
-  report.set("puts", counters_.puts).set("gets", counters_.gets).set("scans", counters_.scans);
-  report.set("ok", counters_.answers_ok).set("unavailable", counters_.answers_unavailable);
-  report.set("unknown", counters_.answers_unknown).set("refused", counters_.answers_refused);
-  report.set("busy", counters_.busy).set("late_answers", counters_.late_answers);
-  report.set("replans", counters_.replans).set("not_sent", counters_.not_sent);
-  if (std::ranges::any_of(operations_,
+  const Instant now = environment_.clock.now();
+  const bool finishes_writes =
+      std::ranges::any_of(operations_,
                           [this](const auto& each) { return writes_to_read_only(each.second); }) ||
-      (watch_.map() && transactions_.finishes_refused_work(*watch_.map())))
-    report.set("finishes_writes", true);
-  report.set("watchers", watchers_.watchers());
-  report.set("grouped", counters_.grouped).set("handed_over", counters_.handed_over);
-  report.set("fallback_answers", counters_.fallback_answers);
-  report_load(arguments, asker, &report);
-  transactions_.report(&report);
+      (watch_.map() && transactions_.finishes_refused_work(*watch_.map()));
+  Report report = watch_.identity().status(watch_.view().epoch(), now);
+  KV_COORDINATOR_STATUS(KV_SET_STATUS_FIELD)
   requests_.report_percentiles(&report);
+  if (watch_.map()) traffic_.report_overload(*watch_.map(), event_at_, &report);
+  if (watch_.map() && arguments.find("traffic") != nullptr)
+    traffic_.report_details(*watch_.map(), asker, event_at_, &report);
   if (arguments.find("histograms") != nullptr) {
     requests_.report_details(&report);
     for (const auto& [member, latencies] : routing_.all_answers()) {
@@ -113,38 +127,6 @@ Report CoordinatorService::status(const Report& arguments, const ClientAccess* a
       report["peers"].append(std::move(peer));
     }
   }
-  Report replicas = Report::array();
-  for (const auto& [member, sum] : routing_.recent_answers(environment_.clock.now())) {
-    replicas.append(Report::object()
-                        .set("member", member)
-                        .set("answers", sum.count)
-                        .set("mean_us", static_cast<uint64_t>(microseconds_of(sum.mean())))
-                        .set("lasting_us", static_cast<uint64_t>(microseconds_of(sum.lasting)))
-                        .set("typical_us", static_cast<uint64_t>(microseconds_of(sum.typical))));
-  }
-  report.set("replicas", std::move(replicas));
-  Report avoided = Report::array();
-  for (const auto& [member, latency] : routing_.long_avoided(environment_.clock.now()))
-    avoided.append(Report::object()
-                       .set("member", member)
-                       .set("mean_us", static_cast<uint64_t>(microseconds_of(latency))));
-  report.set("avoided", std::move(avoided));
-  Report skipped = Report::array();
-  for (const MemberNumber member : routing_.verdict().skipped()) skipped.append(member);
-  report.set("skipped", std::move(skipped));
-  Report silent = Report::array();
-  for (const MemberNumber member : routing_.silent(environment_.clock.now())) silent.append(member);
-  Report stalling = Report::array();
-  for (const auto& [member, liveness] : watch_.view().liveness) {
-    const auto [stalls, losses] = routing_.stalls_of(member);
-    if (stalls == 0 || !watch_.view().is_up(member, DaemonKind::node)) continue;
-    stalling.append(
-        Report::object().set("member", member).set("stalls", stalls).set("losses", losses));
-  }
-  report.set("silent", std::move(silent)).set("stalling", std::move(stalling));
-  watch_.identity().report(environment_.clock.now(), &report);
-  report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
-  report.set("connections_dismissed", transport_.connections_dismissed());
   return report;
 }
 

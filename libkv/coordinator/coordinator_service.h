@@ -193,7 +193,6 @@ class CoordinatorService final : public LoopHandler {
   void replan(uint64_t number, Instant now);
   bool writes_to_read_only(const Operation& operation) const;
   Report status(const Report& arguments, const ClientAccess* asker) const;
-  void report_load(const Report& arguments, const ClientAccess* asker, Report* report) const;
 
   Environment& environment_;
   Transport& transport_;

@@ -52,7 +52,7 @@ void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& 
 bool Transactions::pause(const msg::PauseTransactions& request, Instant now, bool is_passed_on) {
   if (!request.resumes) {
     const bool begins = pauses_.begin(request.keyspace, now, is_passed_on);
-    begun_pauses_ += begins ? 1 : 0;
+    counters_.pauses += begins ? 1 : 0;
     return begins;
   }
   if (!pauses_.resume(request.keyspace, now)) return false;
@@ -88,7 +88,7 @@ void Transactions::start_settler(const SharedIntent& intent, IntentSettler::Driv
 void Transactions::perform(uint64_t number, StepActions actions, const Moment& at) {
   Running& running = running_.at(number);
   if (actions.release) {
-    commits_ += actions.release->is_committed ? 1 : 0;
+    counters_.commits += actions.release->is_committed ? 1 : 0;
     start_settler(actions.release, IntentSettler::Driver::ended, running.keyspace, at);
   }
   if (actions.reply)
@@ -139,10 +139,10 @@ void Transactions::end(uint64_t number, const Moment& at) {
   bytes_ -= ended.mapped().bytes + ended.mapped().answer_bytes;
   const Machine& machine = ended.mapped().machine;
   if (const auto* driver = std::get_if<TransactionDriver>(&machine))
-    conflicts_ += driver->conflicts();
+    counters_.conflicts += driver->conflicts();
   const auto* settler = std::get_if<IntentSettler>(&machine);
   if (settler == nullptr) return;
-  settled_for_drivers_ += settler->settled_for_driver();
+  counters_.intents_settled += settler->settled_for_driver();
   const auto settling = settling_.extract(settler->attempt());
   for (Request& each : take_waiting(settling.mapped(), [](const auto&) { return true; })) {
     if (const auto& why = settler->failure()) {
@@ -303,11 +303,6 @@ bool Transactions::finishes_refused_work(const ClusterMap& map) const {
     }
   }
   return false;
-}
-
-void Transactions::report(Report* status) const {
-  status->set("transaction_commits", commits_).set("transaction_conflicts", conflicts_);
-  status->set("intents_settled", settled_for_drivers_).set("transaction_pauses", begun_pauses_);
 }
 
 }  // namespace kv

@@ -23,7 +23,6 @@
 #include "libkv/coordinator/cp/transaction_pauses.h"
 #include "libkv/coordinator/cp/transaction_turns.h"
 #include "libkv/coordinator/wake_queue.h"
-#include "libkv/model/report.h"
 #include "libkv/transport/transport.h"
 
 namespace kv {
@@ -88,7 +87,10 @@ class Transactions {
   size_t bytes() const { return bytes_; }
   /// Returns true if something is still running that the keyspace's flags in `map` now refuse.
   bool finishes_refused_work(const ClusterMap& map) const;
-  void report(Report* status) const;
+  struct Counters {
+    uint64_t commits = 0, conflicts = 0, intents_settled = 0, pauses = 0;
+  };
+  const Counters& counters() const { return counters_; }
 
  private:
   using Machine = std::variant<TransactionDriver, IntentSettler, PageSettler>;
@@ -141,7 +143,7 @@ class Transactions {
   Instant next_timeout_ = Instant::max();  ///< No waiting request's time ends before it.
   size_t waiting_count_ = 0, bytes_ = 0;
   Output output_;
-  uint64_t commits_ = 0, conflicts_ = 0, settled_for_drivers_ = 0, begun_pauses_ = 0;
+  Counters counters_;
 };
 
 }  // namespace kv

@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "libkv/gossip/gossip_service.h"
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_gossip.h"
 #include "libkv/service/verb_table.h"
 
 namespace kv {
@@ -39,32 +41,10 @@ void GossipService::on_ask(PeerId from, const msg::Ask& ask, Instant now) {
 }
 
 Report GossipService::status(Instant now) const {
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", spread_.epoch()).set("seeds", seeds_.size());
-  report.set("start_number", detector_.start_number());
   const bool is_named = is_voter(spread_.held(), self_.number, directory_.store_id());
-  report.set("voter", is_named && !store_failed_ && !identity_.is_displaced());
-  report.set("start_judged", own_start_.is_judged()).set("proposing", !proposer_.is_idle());
-  identity_.report(now, &report);
-  report.set("store_failed", store_failed_).set("store_was_rolled_back", store_was_old_);
-  if (store_failed_)
-    report.set("store_error", store_error_).set("store_is_retried", store_error_is_passing_);
-  report.set("cluster", directory_.cluster().to_hex());
-  report.set("cluster_age_seconds", cluster_age_seconds());
-  if (now < other_cluster_until_) report.set("other_cluster", other_cluster_);
-  report.set("ill_health", detector_.ill_health());
-  report_links(&report);
-  if (settings_.resident_bytes != nullptr) report.set("resident_bytes", settings_.resident_bytes());
-  report.set("frames", counters_.frames).set("frames_refused", counters_.refused);
-  report.set("frames_of_another_cluster", counters_.wrong_cluster);
-  report.set("frames_sent", outbox_.frames_sent()).set("frames_dropped", outbox_.frames_dropped());
+  Report report = identity_.status(spread_.epoch(), now);
+  KV_GOSSIP_STATUS(KV_SET_STATUS_FIELD)
   return report;
-}
-
-void GossipService::report_links(Report* status) const {
-  for (const MemberNumber member : links_.unreachable()) (*status)["unreachable"].append(member);
-  if (!spread_.seeds_are_silent()) return;
-  for (const Endpoint& seed : settings_.seeds) (*status)["silent_seeds"].append(seed);
 }
 
 Result<Report> GossipService::known_members() {

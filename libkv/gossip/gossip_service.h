@@ -118,7 +118,6 @@ class GossipService final : public LoopHandler {
   void tell_news(Instant now);
   void on_ask(PeerId from, const msg::Ask& ask, Instant now);
   Report status(Instant now) const;
-  void report_links(Report* status) const;
   Result<Report> known_members();
 
   Environment& environment_;

@@ -6,7 +6,6 @@ room_sources += files(
   'core/put_memory.cc',
   'core/replica_core.cc',
   'disk_reserve.cc',
-  'engine_report.cc',
   'formats/incarnation_rows.cc',
   'formats/key_layout.cc',
   'formats/leaf_rows.cc',

@@ -3,9 +3,10 @@
 #include <set>
 
 #include "libkv/model/latency_report.h"
-#include "libkv/node/engine_report.h"
 #include "libkv/node/key_report.h"
 #include "libkv/node/node_service.h"
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_node.h"
 #include "libkv/ring/ring_report.h"
 #include "libkv/service/verb_table.h"
 
@@ -27,6 +28,24 @@ Report pending_work(const EngineStats& engine, const Replica& replica) {
   for (const auto& [name, is_pending] : kinds)
     if (is_pending) names.append(name);
   return names;
+}
+
+Report refills_report(const Replica& replica) {
+  Report refills = Report::array();
+  for (const auto& [copy, silent] : replica.lacking())
+    refills.append(Report::object()
+                       .set("placement", copy.placement)
+                       .set("partition", copy.partition)
+                       .set("silent", silent)
+                       .set("caught_up", replica.has_caught_up(copy)));
+  return refills;
+}
+
+Report levels_report(const EngineStats& engine) {
+  Report levels = Report::array();
+  for (const LevelStats& level : engine.by_level)
+    levels.append(Report::object().set("tables", level.tables).set("bytes", level.bytes));
+  return levels;
 }
 
 }  // namespace
@@ -215,42 +234,7 @@ void NodeService::on_own_roots(const msg::TreeRootsTold& told) {
 Report NodeService::status() const {
   const ReplicaCounters counters = replica_->counters();
   const EngineStats engine = engine_.stats();
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", replica_->epoch());
-  report.set("cluster", directory_.cluster().to_hex());
-  report.set("start", replica_->incarnation().start_number()).set("life", replica_->life());
-  report.set("start_judged", start_->check().is_judged());
-  report.set("last_judged_start", start_->check().lineage().judged);
-  report.set("verdict_is_overdue", replica_->doubt_is_overdue());
-  watch_.identity().report(environment_.clock.now(), &report);
-  report.set("mints", counters.mints).set("merges", counters.merges);
-  report.set("prepares", counters.prepares).set("accepts", counters.accepts);
-  report.set("reads", counters.reads).set("reads_on_disk", counters.reads_on_disk);
-  report.set("refused", counters.refused).set("writes_shed", counters.writes_shed);
-  report.set("puts_near_sibling_limit", counters.puts_near_sibling_limit);
-  report.set("frames_dropped", transport_.frames_dropped());
-  report.set("records_ingested", counters.records_ingested)
-      .set("bytes_ingested", engine.bytes_written_ingest);
-  report.set("hints", counters.hints).set("hint_bytes", counters.hint_bytes);
-  report.set("hints_struck", counters.hints_struck).set("purged", counters.purged);
-  report.set("clocks_trimmed", counters.clocks_trimmed);
-  report.set("hints_unreadable", counters.hints_unreadable);
   const Instant now = environment_.clock.now();
-  report.set("uptime_seconds", static_cast<uint64_t>((now - started_) / 1s));
-  report.set("backlog_seconds", static_cast<uint64_t>((now - backlog_since_.value_or(now)) / 1s));
-  report.set("owed", counters.owed).set("refilling", counters.refilling);
-  report.set("filling", counters.filling).set("watchers", counters.watchers);
-  Report lacking = Report::array();
-  for (const auto& [copy, silent] : replica_->lacking())
-    lacking.append(Report::object()
-                       .set("placement", copy.placement)
-                       .set("partition", copy.partition)
-                       .set("silent", silent)
-                       .set("caught_up", replica_->has_caught_up(copy)));
-  report.set("copies_refilling", std::move(lacking));
-  report.set("copies_damaged", report_of_partitions(replica_->damaged()));
-  report.set("copies_outdated", report_of_partitions(replica_->outdated()));
-  report.set("copies_not_mended", report_of_partitions(replica_->not_mended()));
   Report dead = Report::array();
   uint64_t dead_bytes = 0;
   for (const auto& [placement, amount] : replica_->dead_records()) {
@@ -259,36 +243,10 @@ Report NodeService::status() const {
                     .set("records", static_cast<uint64_t>(amount.records)));
     dead_bytes += static_cast<uint64_t>(amount.bytes);
   }
-  report.set("dead", std::move(dead)).set("values_stripped", counters.values_stripped);
-  report.set("dead_bytes", engine.on_disk(dead_bytes));
-  report.set("reclaimable_bytes", engine.on_disk(dead_bytes + engine.garbage_bytes));
-  report.set("size_limits", size_limits());
+  Report report = watch_.identity().status(replica_->epoch(), now);
+  KV_NODE_STATUS(KV_SET_STATUS_FIELD)
+  KV_STORAGE_STATUS(KV_SET_STATUS_FIELD)
   replica_->intents().report(&report);
-  report.set("pending_work", pending_work(engine, *replica_));
-  report.set("trees_ready", counters.trees_ready).set("trees_building", counters.trees_building);
-  report.set("trees_unreadable", counters.trees_unreadable);
-  report.set("trees_stored", counters.trees_stored);
-  report.set("disk_is_full", disk_is_full_).set("log_failed", replica_->log_has_failed());
-  report.set("version", KV_VERSION);
-  if (reserve_.free()) report.set("disk_free_bytes", *reserve_.free());
-  report.set("keys", counters.keys).set("disk_bytes", engine.disk_bytes);
-  report.set("memtable_bytes", engine.memtable_bytes).set("log_bytes", engine.log_bytes);
-  report.set("sstables", engine.sstables).set("syncs", engine.syncs);
-  report.set("sync_us_total", engine.sync_nanoseconds / 1000);
-  report.set(
-      "sync_us_recent",
-      static_cast<uint64_t>(microseconds_of(recent_syncs_.of(environment_.clock.now()).mean())));
-  report.set("groups", engine.groups).set("flushes", engine.flushes);
-  report.set("compactions", engine.compactions);
-  report.set("write_stalls", engine.stalls).set("write_stall_ns_max", engine.stall_nanoseconds_max);
-  report.set("write_delays", engine.delays).set("write_delay_ns_max", engine.delay_nanoseconds_max);
-  report.set("writes_waiting_for_room", counters.waiting_for_room);
-  report.set("cache_hits", engine.cache_hits).set("cache_misses", engine.cache_misses);
-  report.set("bloom_checks", engine.bloom_checks);
-  report.set("bloom_negatives", engine.bloom_negatives);
-  report.set("storage", engine_report(engine, {memory_.bytes_max(), memory_.resident()}));
-  report.set("frames", frames_.frames).set("frames_refused", frames_.refused);
-  report.set("connections_dismissed", transport_.connections_dismissed());
   return report;
 }
 

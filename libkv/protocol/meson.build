@@ -4,5 +4,6 @@ room_sources += files(
   'first_map.cc',
   'lineage.cc',
   'start_check.cc',
+  'status_fields.cc',
   'view_watch.cc',
 )

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_repair.h"
 #include "libkv/ring/ring_report.h"
 #include "libkv/service/verb_table.h"
 
@@ -198,36 +200,16 @@ Report RepairService::proofs(Instant now) const {
 Report RepairService::status(Instant now) const {
   const auto& hints = hints_.counters();
   const auto& trees = anti_entropy_.counters();
-  Report report = Report::object();
-  report.set("member", self_.number).set("epoch", watch_.view().epoch());
-  if (resident_bytes_ != nullptr) report.set("resident_bytes", resident_bytes_());
-  report.set("frames_dropped", transport_.frames_dropped());
-  watch_.identity().report(now, &report);
-  report.set("hints_delivered", hints.delivered).set("hints_refused", hints.refused);
-  report.set("hints_timed_out", hints.timed_out).set("hints_struck", hints.struck);
-  report.set("comparisons", trees.comparisons).set("exchanges", trees.exchanges);
-  report.set("exchanges_failed", trees.failed).set("records_moved", trees.records_moved);
-  report.set("records_moved_between_dcs", trees.records_moved_between_dcs);
-  report.set("records_streamed", trees.records_streamed);
-  report.set("bytes_moved", trees.bytes_moved).set("debts_paid", trees.debts_paid);
-  report.set("leads_moves", mover_.leads()).set("map_changes", mover_.changes());
   Report waits_for = Report::array();
   for (const PurgeObstacle& obstacle : purger_.obstacles())
     if (obstacle.kind == PurgeObstacle::Kind::away) waits_for.append(obstacle.member);
-  report.set("purge_obstacles", report_of(purger_.obstacles()))
-      .set("rounds_waiting", rounds_.size());
-  report.set("records_purged", purger_.purged()).set("purges_wait_for", std::move(waits_for));
   Report pending = Report::array();
   if (purger_.is_purging() || rounds_.size() > 0) pending.append("purge");
-  report.set("pending_work", std::move(pending));
-  report.set("copies_beyond_repair", report_of_partitions(anti_entropy_.beyond_repair()));
-  // The oldest proof of equality over all partitions: absent while one has none yet.
   const auto proven = anti_entropy_.proven_equal();
-  report.set("partitions_proven", proven.size());
-  report.set("partitions_to_prove", anti_entropy_.shared_partitions());
-  Duration oldest{};
-  for (const auto& [partition, at] : proven) oldest = std::max(oldest, now - at);
-  report.set("seconds_since_proven_equal", seconds_of(oldest));
+  Duration oldest_proof{};
+  for (const auto& [partition, at] : proven) oldest_proof = std::max(oldest_proof, now - at);
+  Report report = watch_.identity().status(watch_.view().epoch(), now);
+  KV_REPAIR_STATUS(KV_SET_STATUS_FIELD)
   return report;
 }
 

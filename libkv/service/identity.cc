@@ -1,6 +1,7 @@
 #include "libkv/service/identity.h"
 
 #include "libkv/base/planted.h"
+#include "libkv/protocol/status_fields.h"
 
 namespace kv {
 
@@ -169,34 +170,24 @@ Report Identity::settings() const {
   return report;
 }
 
-void Identity::report(Instant now, Report* status) const {
-  if (is_displaced()) status->set("displaced", why_displaced(now));
-  status->set("cannot_reach_itself", check_.cannot_reach_itself(now));
-  Report shared = Report::object();
-  for (const RunningSetting& each : settings_)
-    if (each.must_agree) shared.set(each.name, each.value);
-  status->set("shared_settings", std::move(shared));
-  const auto add = [&](const char* name, const Mistakes& mistakes, const char* other) {
-    Report list = Report::array();
+Report Identity::status(Epoch epoch, Instant now) const {
+  const auto recent = [now](const Mistakes& mistakes, const char* other) {
+    Report list;
     for (const auto& [meant, mistake] : mistakes)
       if (now - mistake.at <= kReportFor)
         list.append(Report::object().set("meant", meant).set(other, mistake.other));
-    if (!list.elements().empty()) status->set(name, std::move(list));
+    return list;
   };
-  add("misrouted", misrouted_, "answered");
-  add("misaddressed", misaddressed_, "sender");
-  if (now < limit_reported_until_) status->set("connection_limit", limit_.text);
-  const LogHealth log = log_.health();
-  status->set("log_lines_dropped", log.dropped_lines);
-  status->set("log_stalled_seconds", static_cast<uint64_t>(log.stalled_for / 1s));
-  // A clone probes once a second.
-  if (clone_seen_at_ && now - *clone_seen_at_ < 3s) status->set("has_clone", true);
-  Report strangers = Report::array(), other_key = Report::array();
+  Report must_agree = Report::object();
+  for (const RunningSetting& each : settings_)
+    if (each.must_agree) must_agree.set(each.name, each.value);
+  Report strangers;
   for (const auto& [member, seen] : strangers_)
     if (now - seen.at < 3s) strangers.append(member);
-  for (const MemberNumber member : other_key_) other_key.append(member);
-  if (!strangers.elements().empty()) status->set("strangers", std::move(strangers));
-  if (!other_key.elements().empty()) status->set("other_key", std::move(other_key));
+  const LogHealth log = log_.health();
+  Report report;
+  KV_DAEMON_STATUS(KV_SET_STATUS_FIELD)
+  return report;
 }
 
 }  // namespace kv

@@ -57,10 +57,8 @@ class Identity {
   /// True if the member's endpoint has just led to another member.
   bool leads_elsewhere(MemberNumber member) const;
 
-  /// Adds `displaced`, `misrouted`, `misaddressed`, `has_clone`, `strangers` and `other_key` to a
-  /// status, as far as there are any. It also adds what all daemons report about their log and
-  /// their limit on connections, and the settings on which all members must agree.
-  void report(Instant now, Report* status) const;
+  /// Returns the fields that all daemons have in their status (protocol/status_fields.h).
+  Report status(Epoch epoch, Instant now) const;
   /// Returns the answer to the verb `settings`.
   Report settings() const;
 

@@ -21,6 +21,10 @@ load members
   assert_equal "$(sed '1,/^\r$/d' answer | wc -c)" "$length"
 }
 
+@test "docs/metrics.md is what kv-metrics --describe prints" {
+  kv-metrics --describe | diff - "$project/docs/metrics.md"
+}
+
 assert_refused() {
   local text=$1
   shift

@@ -92,9 +92,13 @@ decoded_fields_exist() {
   "${KV_BIN:-$project/build}/tests/cluster/kv_unreported_fields" >fields || return
   while read -r field; do
     case $field in
-      *.displaced | *.has_clone | *.misrouted* | *.strangers | *.other_key | *.connection_limit) source=service/identity.cc ;;
+      # The writer and the decoder take these names from the same row of a table.
+      *.displaced | *.has_clone | *.misrouted | *.strangers | *.other_key | *.connection_limit) continue ;;
+      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster) continue ;;
+      *.misrouted.meant) source=service/identity.cc ;;
+      *.misrouted.answered) source=protocol/status_fields.h ;;
       coordinator.stalling.* | coordinator.avoided.*) source=coordinator/coordinator_reports.cc ;;
-      gossip.store_error | gossip.store_is_retried | gossip.silent_seeds | gossip.unreachable | gossip.other_cluster*) source=gossip/gossip_reports.cc ;;
+      gossip.other_cluster.*) source=gossip/gossip_reports.cc ;;
       node.copies_refilling.* | node.size_limits.*) source=node/node_verbs.cc ;;
       repair.purge_obstacles.*) source=repair/repair_service.cc ;;
       *.copies_*.*) source=ring/ring_report.h ;;

@@ -66,7 +66,7 @@ struct StatusInterval {
     const NodeReport &from = before.node, &to = after.node;
     return std::max(
         rate(from.reads, to.reads) + rate(from.mints, to.mints) + rate(from.merges, to.merges),
-        rate(from.storage_gets, to.storage_gets));
+        rate(from.storage_reads_gets, to.storage_reads_gets));
   }
 };
 

@@ -84,7 +84,7 @@ class OutageJudge {
     for (const Report& placement : elements_at(survey.ring, {"placements"}))
       placements_.push_back(table_of_report(placement));
     for (const MemberSurvey& member : survey.members) {
-      if (member.node().disk_is_full || !member.node().refusing.empty())
+      if (member.node().disk_is_full || !member.node().storage_refusing.empty())
         full_.insert(member.member);
       for (const NodeReport::Refill& copy : member.node().copies_refilling)
         if (!copy.silent && !copy.caught_up)

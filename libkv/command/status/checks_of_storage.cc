@@ -40,8 +40,9 @@ void add_full_disks(Inspection& in, FullMember wanted) {
     if (kind != wanted || !has_full_disk(in.survey, member->member)) continue;
     const std::string remedy = remedy_for_full_disk(in.survey, member->member);
     in.add({{member->member},
-            node_name(*member) + (node.refusing.empty() ? " takes deletes only: its disk is full"
-                                                        : " takes no writes: " + node.refusing),
+            node_name(*member) + (node.storage_refusing.empty()
+                                      ? " takes deletes only: its disk is full"
+                                      : " takes no writes: " + node.storage_refusing),
             "free space there" + (remedy.empty() ? "" : ", or, if none can be freed, " + remedy) +
                 (leaves && node.copies_refilling.empty() ? ", or wait until it has left" : ""),
             advice_for_full_disk(in.survey, *member)});
@@ -98,9 +99,10 @@ void check_failed_logs(Inspection& in) {
 
 void check_refused_writes(Inspection& in) {
   for (const MemberSurvey* member : in.living())
-    if (const NodeReport& node = member->node();
-        !node.refusing.empty() && !node.log_failed && !has_full_disk(in.survey, member->member))
-      in.add({{member->member}, node_name(*member) + " takes no writes: " + node.refusing});
+    if (const NodeReport& node = member->node(); !node.storage_refusing.empty() &&
+                                                 !node.log_failed &&
+                                                 !has_full_disk(in.survey, member->member))
+      in.add({{member->member}, node_name(*member) + " takes no writes: " + node.storage_refusing});
 }
 
 void check_unrepaired_damage(Inspection& in) {
@@ -124,7 +126,7 @@ void check_damage(Inspection& in) {
     };
     // Once it has refilled, the damage of its start is history.
     if (!node.copies_damaged || node.refilling != 0U)
-      add(node.damaged_at_open, "found damage when it started, in ", "place", "");
+      add(node.storage_damaged_at_open, "found damage when it started, in ", "place", "");
     add(node.trees_unreadable, "has ", "partition", " with unreadable blocks");
     add(node.hints_unreadable, "has ", "undecodable hint", "");
     if (!text.empty() && node.copies_not_mended.empty())

@@ -13,7 +13,7 @@
 //            daemons: {kv-node, …}            which run, by its own word, else by another's
 //            elsewhere: it runs by others' word, and does not answer where the map says
 //            epoch, keys, disk_bytes, hints, hints_unreadable, owed, refilling,
-//            trees_building, trees_unreadable, storage (node/engine_report.h),
+//            trees_building, trees_unreadable, storage (protocol/status_of_node.h),
 //            partitions_to_prove, partitions_proven, seconds_since_proven_equal
 //            (null where it did not answer)
 //   disagreements: [text]

@@ -1,5 +1,5 @@
-// The decoded form of a member's replies to the verbs `status` and `cluster`. It has the fields
-// that kv-status, kv-wait, kv-top and kv-scale draw conclusions from. Pure.
+// The decoded form of a member's replies to the verbs `status` and `cluster`. The daemons' reports
+// have one member for each row of their tables (protocol/status_fields.h). Pure.
 //
 // An optional is empty if the daemon did not answer, or if its release lacks the field. Plain
 // flags, strings and lists announce a condition, so false or empty only means that none was
@@ -16,6 +16,11 @@
 
 #include "libkv/command/status/latency_histogram.h"
 #include "libkv/model/report.h"
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_coordinator.h"
+#include "libkv/protocol/status_of_gossip.h"
+#include "libkv/protocol/status_of_node.h"
+#include "libkv/protocol/status_of_repair.h"
 #include "libkv/ring/cluster_map.h"
 
 namespace kv {
@@ -24,20 +29,30 @@ using ReportedNumber = std::optional<uint64_t>;
 template <typename T>
 using NamedValues = std::vector<std::pair<std::string, T>>;
 
-/// The fields that several daemons report.
+/// Declares the member for a row of a table of status fields.
+#define KV_STATUS_MEMBER_(type, name, ...) type name{};
+/// Lists the members of a struct that are decoded from the fields of the same names.
+#define KV_DECODED(...)                       \
+  void decode(const auto& in) {               \
+    in.read_named(#__VA_ARGS__, __VA_ARGS__); \
+  }
+
+/// The fields that all daemons report.
 struct DaemonReport {
+  // The tables use these types.
+  using Number = ReportedNumber;
+  using Real = std::optional<double>;
+  using Members = std::vector<MemberNumber>;
+  using Partitions = std::vector<PartitionKey>;
+  using Texts = std::vector<std::string>;
+  struct Unread {};  ///< The field is not decoded.
+
   struct Misrouting {
     MemberNumber meant = 0, answered = 0;
+    KV_DECODED(meant, answered)
   };
   bool answered = false;
-  ReportedNumber epoch;
-  std::optional<std::string> displaced;  ///< The reason, if the daemon is displaced.
-  bool cannot_reach_itself = false, has_clone = false;
-  NamedValues<std::string> shared_settings;  ///< Those on which all members must agree.
-  std::vector<Misrouting> misrouted;
-  std::vector<MemberNumber> strangers, other_key;
-  std::string connection_limit;  ///< The limit at which it has just turned connections away.
-  ReportedNumber log_lines_dropped, log_stalled_seconds;
+  KV_DAEMON_STATUS(KV_STATUS_MEMBER_)
 };
 
 struct NodeReport : DaemonReport {
@@ -48,33 +63,15 @@ struct NodeReport : DaemonReport {
   };
   struct Intent {
     uint64_t age_us = 0;
+    KV_DECODED(age_us)
   };
   struct SizeLimit {
     std::string keyspace;
     uint64_t bytes = 0, share = 0;  ///< What the member has, and may have.
+    KV_DECODED(keyspace, bytes, share)
   };
-  std::string cluster;
-  ReportedNumber life, uptime_seconds;
-  std::optional<bool> start_judged;
-  bool verdict_is_overdue = false;
-
-  ReportedNumber keys, disk_bytes, disk_free_bytes, dead_bytes;
-  std::vector<SizeLimit> size_limits;
-  bool disk_is_full = false, log_failed = false;
-  std::string refusing;      ///< The reason, if the storage engine refuses writes.
-  bool lacks_space = false;  ///< That reason is a lack of disk space.
-  ReportedNumber damaged_at_open, trees_unreadable, hints_unreadable;
-  std::optional<std::vector<PartitionKey>> copies_damaged;
-  std::vector<PartitionKey> copies_outdated, copies_not_mended;
-
-  ReportedNumber hints, owed, backlog_seconds, filling, refilling, trees_building;
-  std::vector<Refill> copies_refilling;
-  bool searches_intents = false;
-  std::vector<Intent> oldest_intents;
-  std::optional<std::vector<std::string>> pending_work;
-
-  ReportedNumber reads, mints, merges, storage_gets, write_stalls;
-  ReportedNumber syncs, sync_us_total, sync_us_recent;
+  KV_NODE_STATUS(KV_STATUS_MEMBER_)
+  KV_STORAGE_STATUS(KV_STATUS_MEMBER_)
 };
 
 /// A kv-gossip describes its cluster to another one with these fields.
@@ -82,30 +79,20 @@ struct ClusterSummary {
   std::string cluster;
   std::string endpoint;  ///< Of its member's coordinator.
   uint64_t members = 0, age_seconds = 0;
+  KV_DECODED(cluster, endpoint, members, age_seconds)
 };
 
 struct GossipReport : DaemonReport {
-  uint64_t cluster_age_seconds = 0;  ///< The time since this member's first map.
-  std::optional<ClusterSummary> other_cluster;
-  std::optional<bool> voter, start_judged;
-  bool store_failed = false, store_is_retried = false;
-  std::optional<std::string> store_error;
-  ReportedNumber seeds;
-  std::vector<std::string> silent_seeds;
-  std::vector<MemberNumber> unreachable;
+  KV_GOSSIP_STATUS(KV_STATUS_MEMBER_)
 };
 
 struct RepairReport : DaemonReport {
   struct PurgeObstacle {
     std::string kind;
     MemberNumber member = 0;
+    KV_DECODED(kind, member)
   };
-  std::vector<PurgeObstacle> purge_obstacles;
-  ReportedNumber partitions_proven, partitions_to_prove;
-  std::optional<double> seconds_since_proven_equal;
-  std::vector<MemberNumber> purges_wait_for;
-  std::vector<PartitionKey> copies_beyond_repair;
-  std::optional<std::vector<std::string>> pending_work;
+  KV_REPAIR_STATUS(KV_STATUS_MEMBER_)
 };
 
 /// A coordinator's statistics for one kind of request.
@@ -122,18 +109,16 @@ struct CoordinatorReport : DaemonReport {
     MemberNumber member = 0;
     uint64_t answers = 0, mean_us = 0;
     ReportedNumber lasting_us, typical_us;  ///< See model/recent_times.h.
+    KV_DECODED(member, answers, mean_us, lasting_us, typical_us)
   };
   /// A member whose kv-node is on probation (coordinator/plan/routing.h).
   struct Stalls {
     MemberNumber member = 0;
     uint64_t stalls = 0, losses = 0;
+    KV_DECODED(member, stalls, losses)
   };
-  ReportedNumber operations, gets, puts, scans, busy, unavailable, unknown;
+  KV_COORDINATOR_STATUS(KV_STATUS_MEMBER_)
   RequestReport get, put, transaction;
-  std::vector<ReplicaTimes> replicas;
-  std::vector<ReplicaTimes> avoided;  ///< By reads, for a long time. Only `mean_us` is set.
-  std::vector<MemberNumber> silent;
-  std::vector<Stalls> stalling;
 };
 
 /// The reply to `status`.
@@ -147,6 +132,8 @@ struct MemberReport {
   NodeReport node;
   GossipReport gossip;
   RepairReport repair;
+  KV_DECODED(epoch, gossip_lost, settings_differ, changed_labels, not_reached_by, coordinator, node,
+             gossip, repair)
 
   /// Returns each daemon's name and report.
   std::array<std::pair<const char*, const DaemonReport*>, 4> daemons() const {
@@ -166,6 +153,7 @@ struct SeenMember {
   bool too_old = false;
   std::string release;
   uint64_t silent_seconds = 0;  ///< At least so long, it has not been seen alive.
+  KV_DECODED(member, liveness, state, daemons, settings_differ, too_old, release, silent_seconds)
 
   bool is_alive() const { return liveness == "alive"; }
 };
@@ -177,6 +165,8 @@ struct ViewReport {
   bool time_is_disputed = false;
   Release release_needed = kOldestServedRelease;
   std::vector<SeenMember> members;
+  KV_DECODED(cluster, capabilities, wall_time, cluster_time, time_is_disputed, release_needed,
+             members)
 };
 
 /// Maps the path of each field that the decoder knows, such as `node.hints`, to whether any report

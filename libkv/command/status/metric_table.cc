@@ -1,5 +1,11 @@
 #include "libkv/command/status/metric_table.h"
 
+#include "libkv/protocol/status_fields.h"
+#include "libkv/protocol/status_of_coordinator.h"
+#include "libkv/protocol/status_of_gossip.h"
+#include "libkv/protocol/status_of_node.h"
+#include "libkv/protocol/status_of_repair.h"
+
 namespace kv {
 
 namespace {
@@ -68,6 +74,32 @@ constexpr Metric kMemberMetrics[] = {
      "Whether the kv-coordinator has stopped hearing from the member's kv-gossip."},
 };
 
+// These make the last column of the tables of status fields (protocol/status_fields.h).
+
+constexpr Metric gauge(const char* unit, const char* help, const char* labels = "",
+                       const char* suffix = "") {
+  return {"", kGauge, unit, help, labels, suffix};
+}
+constexpr Metric counter(const char* unit, const char* help) {
+  return {"", kCounter, unit, help, "", "_total"};
+}
+/// Describes a counter that was released without Prometheus's suffix `_total`.
+constexpr Metric old_counter(const char* unit, const char* help) {
+  return {"", kCounter, unit, help};
+}
+
+constexpr Metric with_name(const char* name, Metric metric) {
+  metric.name = name;
+  return metric;
+}
+
+// clang-format off
+#define KV_METRIC_(prefix, type, name, value, ...) __VA_OPT__(with_name(prefix #name, __VA_ARGS__),)
+#define KV_COORDINATOR_METRIC_(...) KV_METRIC_("kv_coordinator_", __VA_ARGS__)
+#define KV_NODE_METRIC_(...) KV_METRIC_("kv_node_", __VA_ARGS__)
+#define KV_GOSSIP_METRIC_(...) KV_METRIC_("kv_gossip_", __VA_ARGS__)
+#define KV_REPAIR_METRIC_(...) KV_METRIC_("kv_repair_", __VA_ARGS__)
+
 constexpr Metric kCoordinatorMetrics[] = {
     {"kv_requests_total", kCounter, "requests",
      "Requests that were answered. The outcome is ok (also for a missing key), conflict (a "
@@ -82,329 +114,18 @@ constexpr Metric kCoordinatorMetrics[] = {
      "The time that another member's kv-node, or the member's own, took to answer. A timeout "
      "counts as the time waited.",
      "peer"},
-    {"kv_coordinator_gets", kCounter, "requests", "Gets that arrived."},
-    {"kv_coordinator_puts", kCounter, "requests", "Puts and deletes that arrived."},
-    {"kv_coordinator_scans", kCounter, "requests", "Requests for a page of a scan that arrived."},
-    {"kv_coordinator_ok", kCounter, "requests",
-     "Requests answered with success, or with the fact that the key is missing."},
-    {"kv_coordinator_unavailable", kCounter, "requests",
-     "Requests that failed for lack of replicas, and stored nothing."},
-    {"kv_coordinator_unknown", kCounter, "requests",
-     "Writes that failed and may have been stored."},
-    {"kv_coordinator_refused", kCounter, "requests",
-     "Requests with any other answer, such as a conflict or invalid input."},
-    {"kv_coordinator_busy", kCounter, "requests",
-     "Requests that were refused because too many were in progress."},
-    {"kv_coordinator_delayed_total", kCounter, "requests",
-     "Requests that waited for 250 ms or more in its queue and their client's.", "",
-     "kv_coordinator_delayed"},
-    {"kv_coordinator_denied_total", kCounter, "requests",
-     "Requests and connections that a client's key did not permit.", "", "kv_coordinator_denied"},
-    {"kv_coordinator_overloaded", kGauge, "boolean",
-     "1 if it has delayed or refused requests in three of the last five seconds."},
-    {"kv_coordinator_waiting", kGauge, "requests", "Requests that wait for their turn."},
-    {"kv_coordinator_waiting_bytes", kGauge, "bytes", "The memory that waiting requests hold."},
-    {"kv_coordinator_unsent_bytes", kGauge, "bytes", "Replies that clients have not read yet."},
-    {"kv_coordinator_memory_limit_bytes", kGauge, "bytes", "The limit from coordinator.memory."},
-    {"kv_coordinator_operations", kGauge, "requests", "Requests in progress."},
-    {"kv_coordinator_operations_bytes", kGauge, "bytes",
-     "The memory that requests in progress hold."},
-    {"kv_coordinator_watchers", kGauge, "watchers", "Watchers whose polls it serves."},
-    {"kv_coordinator_get_us_p50", kGauge, "microseconds",
-     "The median latency of the last one to two thousand gets."},
-    {"kv_coordinator_get_us_p99", kGauge, "microseconds",
-     "The 99th percentile of the latency of the last one to two thousand gets."},
-    {"kv_coordinator_put_us_p50", kGauge, "microseconds",
-     "The median latency of the last one to two thousand puts."},
-    {"kv_coordinator_put_us_p99", kGauge, "microseconds",
-     "The 99th percentile of the latency of the last one to two thousand puts."},
-    {"kv_coordinator_grouped", kCounter, "requests",
-     "Gets and puts that began in a request group, which is the fast path."},
-    {"kv_coordinator_handed_over", kCounter, "requests",
-     "Requests that left their group because a replica failed or differed."},
-    {"kv_coordinator_fallback_answers_total", kCounter, "requests",
-     "Gets and puts whose quorum needed a fallback, or a replica that refills.", "",
-     "kv_coordinator_fallback_answers"},
-    {"kv_coordinator_transaction_commits_total", kCounter, "transactions",
-     "Transactions that it has committed.", "", "kv_coordinator_transaction_commits"},
-    {"kv_coordinator_transaction_conflicts_total", kCounter, "attempts",
-     "Attempts that it gave up, because another request held a lock or aborted them.", "",
-     "kv_coordinator_transaction_conflicts"},
-    {"kv_coordinator_transaction_pauses_total", kCounter, "pauses",
-     "Times that it has delayed new transactions for a backup.", "",
-     "kv_coordinator_transaction_pauses"},
-    {"kv_coordinator_intents_settled_total", kCounter, "intents",
-     "Intents that it removed for other requests, because their transaction was slow or had lost "
-     "its coordinator.",
-     "", "kv_coordinator_intents_settled"},
-    {"kv_coordinator_replans", kCounter, "requests",
-     "Requests that were planned again with a newer cluster map."},
-    {"kv_coordinator_late_answers", kCounter, "messages",
-     "Answers of kv-nodes that came after their request had ended."},
-    {"kv_coordinator_not_sent", kCounter, "messages",
-     "Messages for kv-nodes that could not be sent."},
-    {"kv_coordinator_silent", kGauge, "none",
-     "The number of each member whose kv-node is said to run, and does not answer this "
-     "coordinator.",
-     "index"},
-    {"kv_coordinator_skipped_member", kGauge, "none",
-     "The number of each member that this coordinator's ap puts skip, because it is slow.", "index",
-     "kv_coordinator_skipped"},
-    {"kv_coordinator_frames", kCounter, "frames", "Frames received."},
-    {"kv_coordinator_frames_refused", kCounter, "frames",
-     "Frames that were malformed or of another cluster."},
-    {"kv_coordinator_connections_dismissed_total", kCounter, "connections",
-     "Connections that were closed by a limit of kv-network(7).", "",
-     "kv_coordinator_connections_dismissed"},
-    {"kv_coordinator_frames_dropped_total", kCounter, "frames",
-     "Frames that it did not send, because the peer's queue was full.", "",
-     "kv_coordinator_frames_dropped"},
-    {"kv_coordinator_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
-    {"kv_coordinator_epoch", kGauge, "epoch", "The epoch of its cluster map."},
-    {"kv_coordinator_member", kGauge, "none", "Its member's number."},
-};
-
+    KV_COORDINATOR_STATUS(KV_COORDINATOR_METRIC_) KV_DAEMON_STATUS(KV_COORDINATOR_METRIC_)};
 constexpr Metric kNodeMetrics[] = {
-    {"kv_node_keys", kGauge, "keys",
-     "Records in its replicas, including deleted keys that are not yet purged."},
-    {"kv_node_dead_records", kGauge, "records",
-     "An estimate of the deleted and expired records in one placement.", "index"},
-    {"kv_node_dead_placement", kGauge, "none",
-     "The id of the placement that kv_node_dead_records counts under the same index.", "index"},
-    {"kv_node_dead_bytes", kGauge, "bytes",
-     "An estimate of the disk space that deleted and expired records take until they are purged."},
-    {"kv_node_reclaimable_bytes", kGauge, "bytes",
-     "The same together with replaced, purged and dropped records that are still in its files."},
-    {"kv_node_values_stripped_total", kCounter, "records",
-     "Expired values that it has replaced with tombstones while their purge had to wait.", "",
-     "kv_node_values_stripped"},
-    {"kv_node_mints", kCounter, "writes", "Puts and deletes for which it made the new version."},
-    {"kv_node_merges", kCounter, "writes", "Records that it merged into its replicas."},
-    {"kv_node_prepares_total", kCounter, "writes",
-     "Rounds of cp keys that it has prepared. A coordinator that has made a key's last write saves "
-     "this step.",
-     "", "kv_node_prepares"},
-    {"kv_node_accepts_total", kCounter, "writes", "Records of cp keys that it has accepted.", "",
-     "kv_node_accepts"},
-    {"kv_node_reads", kCounter, "reads", "Keys that it was asked to read."},
-    {"kv_node_reads_on_disk", kCounter, "reads", "Reads of keys that had to wait for the disk."},
-    {"kv_node_refused", kCounter, "requests",
-     "Requests of coordinators and of repairs that it refused."},
-    {"kv_node_watchers", kGauge, "polls", "Polls of watchers that wait for a change."},
-    {"kv_node_intents", kGauge, "intents", "Keys that transactions have locked."},
-    {"kv_node_searches_intents", kGauge, "boolean",
-     "1 while it searches for the intents from before its start."},
-    {"kv_node_hints", kGauge, "hints", "Writes that it keeps for other members."},
-    {"kv_node_hint_bytes", kGauge, "bytes", "The size of the hints that it keeps."},
-    {"kv_node_hints_struck", kCounter, "hints", "Hints that it deleted after their delivery."},
-    {"kv_node_hints_unreadable", kGauge, "hints", "Hints that are damaged."},
-    {"kv_node_owed", kGauge, "repairs", "Repairs that it owes to members that have missed writes."},
-    {"kv_node_backlog_seconds", kGauge, "seconds",
-     "For how long it has had hints or owed repairs without a break."},
-    {"kv_node_uptime_seconds", kGauge, "seconds", "The time since it started."},
-    {"kv_node_refilling", kGauge, "replicas",
-     "Replicas that have lost data, and are getting it from the others."},
-    {"kv_node_filling", kGauge, "replicas",
-     "Replicas that are moving to this member, or that it compares before another is given up."},
-    {"kv_node_purged", kCounter, "records", "Deleted keys that it has removed for good."},
-    {"kv_node_writes_shed_total", kCounter, "requests",
-     "Writes that it did not take, because too many waited for its disk.", "",
-     "kv_node_writes_shed"},
-    {"kv_node_puts_near_sibling_limit_total", kCounter, "requests",
-     "Puts to keys that have over half of the permitted siblings, or of their bytes.", "",
-     "kv_node_puts_near_sibling_limit"},
-    {"kv_node_clocks_trimmed", kCounter, "records",
-     "Records whose version vectors a purge has shortened."},
-    {"kv_node_records_ingested_total", kCounter, "records",
-     "Records that joins and refills have written straight into tables.", "",
-     "kv_node_records_ingested"},
-    {"kv_node_trees_ready", kGauge, "replicas", "Replicas whose Merkle trees are ready."},
-    {"kv_node_trees_building", kGauge, "replicas", "Replicas whose Merkle trees are being built."},
-    {"kv_node_trees_stored", kGauge, "replicas", "Replicas whose Merkle trees are on the disk."},
-    {"kv_node_trees_unreadable", kGauge, "replicas", "Replicas with data that cannot be read."},
-    {"kv_node_disk_bytes", kGauge, "bytes", "The size of its tables and its commit log."},
-    {"kv_node_disk_free_bytes", kGauge, "bytes", "The free space of its file system."},
-    {"kv_node_disk_is_full", kGauge, "boolean",
-     "Whether it refuses values for lack of disk space. It still takes deletes."},
-    {"kv_node_writes_waiting_for_room", kGauge, "writes",
-     "Writes that wait for the storage engine to take them."},
-    {"kv_node_log_failed", kGauge, "boolean",
-     "Whether a write or sync of the commit log has failed. It then takes no writes until it "
-     "restarts."},
-    {"kv_node_start", kGauge, "none", "The number of its present start."},
-    {"kv_node_start_judged", kGauge, "boolean", "Whether the voters have confirmed this start."},
-    {"kv_node_verdict_is_overdue", kGauge, "boolean",
-     "Whether it has waited more than three seconds for the voters to confirm its start."},
-    {"kv_node_frames", kCounter, "frames", "Frames received."},
-    {"kv_node_frames_refused", kCounter, "frames",
-     "Frames that were malformed or of another cluster."},
-    {"kv_node_connections_dismissed_total", kCounter, "connections",
-     "Connections that were closed by a limit of kv-network(7).", "",
-     "kv_node_connections_dismissed"},
-    {"kv_node_frames_dropped_total", kCounter, "frames",
-     "Frames that it did not send, because the peer's queue was full.", "",
-     "kv_node_frames_dropped"},
-    {"kv_node_epoch", kGauge, "epoch", "The epoch of its cluster map."},
-    {"kv_node_member", kGauge, "none", "Its member's number."},
-};
-
+    KV_NODE_STATUS(KV_NODE_METRIC_) KV_DAEMON_STATUS(KV_NODE_METRIC_)};
 constexpr Metric kStorageMetrics[] = {
     {"kv_node_sync_duration_seconds", kHistogram, "seconds",
      "The time of a sync of the commit log."},
-    {"kv_node_syncs", kCounter, "syncs", "Syncs of the commit log."},
-    {"kv_node_groups", kCounter, "groups",
-     "Groups of writes that went to the commit log together."},
-    {"kv_node_flushes", kCounter, "flushes", "Memtables written to tables."},
-    {"kv_node_compactions", kCounter, "compactions", "Compactions finished."},
-    {"kv_node_log_bytes", kGauge, "bytes", "The size of the commit log."},
-    {"kv_node_memtable_bytes", kGauge, "bytes", "The data in memtables."},
-    {"kv_node_sstables", kGauge, "tables", "Tables on all levels."},
-    {"kv_node_storage_levels_tables", kGauge, "tables", "Tables on the level that the index names.",
-     "index"},
-    {"kv_node_storage_levels_bytes", kGauge, "bytes",
-     "The size of the tables on the level that the index names.", "index"},
-    {"kv_node_storage_reclaims_total", kCounter, "runs",
-     "Times that it has merged its tables to remove garbage.", "", "kv_node_storage_reclaims"},
-    {"kv_node_storage_tables_open", kGauge, "tables", "Tables that are open."},
-    {"kv_node_storage_tables_opened", kCounter, "tables", "Times that a table was opened."},
-    {"kv_node_storage_sections_read", kCounter, "reads",
-     "Times that a part of a table's index and filter was read. If this rises with gets, they do "
-     "not fit into memory."},
-    {"kv_node_storage_damaged_at_open", kGauge, "places",
-     "Damaged places that it found in the log and the tables when it started."},
-    {"kv_node_storage_memory_limit", kGauge, "bytes", "The setting node.memory."},
-    {"kv_node_storage_memory_resident", kGauge, "bytes", "The resident memory of the process."},
-    {"kv_node_storage_memory_budget", kGauge, "bytes", "The storage engine's part of the limit."},
-    {"kv_node_storage_memory_withheld", kGauge, "bytes",
-     "The part of the budget that the rest of the process has taken."},
-    {"kv_node_storage_memory_used", kGauge, "bytes", "The part of the budget that is in use."},
-    {"kv_node_storage_memory_memtables", kGauge, "bytes", "Memory of memtables."},
-    {"kv_node_storage_memory_cache", kGauge, "bytes", "Memory of the block cache."},
-    {"kv_node_storage_memory_filters", kGauge, "bytes", "Memory of Bloom filters."},
-    {"kv_node_storage_memory_indexes", kGauge, "bytes", "Memory of the tables' indexes."},
-    {"kv_node_storage_reads_gets", kCounter, "lookups",
-     "Keys looked up, for reads and for writes."},
-    {"kv_node_storage_reads_from_memtables", kCounter, "lookups",
-     "Lookups that a memtable answered."},
-    {"kv_node_storage_reads_cache_hits", kCounter, "blocks", "Blocks found in the block cache."},
-    {"kv_node_storage_reads_cache_misses", kCounter, "blocks",
-     "Blocks not found in the block cache."},
-    {"kv_node_storage_reads_filter_checks", kCounter, "checks",
-     "Times that a Bloom filter was consulted."},
-    {"kv_node_storage_reads_filter_negatives", kCounter, "checks",
-     "Times that a filter ruled a table out."},
-    {"kv_node_storage_reads_filter_false_positives", kCounter, "checks",
-     "Times that a filter let a lookup through to a table without the key."},
-    {"kv_node_storage_reads_disk_reads", kCounter, "reads",
-     "Reads of files, without the data that compactions read. The page cache may have answered "
-     "them."},
-    {"kv_node_storage_reads_disk_reads_of_gets", kCounter, "reads",
-     "Reads of files that were made for lookups."},
-    {"kv_node_storage_reads_disk_read_bytes", kCounter, "bytes",
-     "Data read from files, without what compactions read."},
-    {"kv_node_storage_written_user_bytes", kCounter, "bytes",
-     "Keys and values given to the engine."},
-    {"kv_node_storage_written_log_bytes", kCounter, "bytes",
-     "Data written to the commit log, including padding and preallocation."},
-    {"kv_node_storage_written_flush_bytes", kCounter, "bytes", "Data written by flushes."},
-    {"kv_node_storage_written_compaction_bytes", kCounter, "bytes", "Data written by compactions."},
-    {"kv_node_storage_amplification_write", kGauge, "ratio",
-     "Bytes written to files for each byte given to the engine, since the start."},
-    {"kv_node_storage_amplification_write_without_log", kGauge, "ratio",
-     "Write amplification without the commit log."},
-    {"kv_node_storage_amplification_read", kGauge, "ratio",
-     "Reads of files for each lookup, since the start."},
-    {"kv_node_storage_amplification_space", kGauge, "ratio",
-     "The size of all tables over that of the lowest level."},
-    {"kv_node_storage_compaction_share", kGauge, "ratio",
-     "The share of time that compactions may run. It falls while they slow down syncs and reads."},
-    {"kv_node_storage_compaction_rest_seconds", kCounter, "seconds",
-     "The time that compactions have paused for the sake of syncs and reads."},
-    {"kv_node_storage_waits_count", kCounter, "stalls",
-     "Write stalls: no write was taken, because the log, flushes or compactions were behind."},
-    {"kv_node_storage_waits_seconds", kCounter, "seconds", "The time of all write stalls."},
-    {"kv_node_storage_waits_seconds_max", kGauge, "seconds",
-     "The longest write stall since the start."},
-    {"kv_node_storage_delays_count", kCounter, "delays",
-     "Short delays by which writes are slowed before they stall."},
-    {"kv_node_storage_delays_seconds", kCounter, "seconds", "The time of all delays."},
-    {"kv_node_storage_delays_seconds_max", kGauge, "seconds", "The longest delay since the start."},
-    {"kv_node_cache_hits", kCounter, "blocks", "The same as kv_node_storage_reads_cache_hits."},
-    {"kv_node_cache_misses", kCounter, "blocks", "The same as kv_node_storage_reads_cache_misses."},
-    {"kv_node_bloom_checks", kCounter, "checks",
-     "The same as kv_node_storage_reads_filter_checks."},
-    {"kv_node_bloom_negatives", kCounter, "checks",
-     "The same as kv_node_storage_reads_filter_negatives."},
-    {"kv_node_write_stalls", kCounter, "stalls", "The same as kv_node_storage_waits_count."},
-    {"kv_node_write_stall_ns_max", kGauge, "nanoseconds",
-     "The longest write stall since the start."},
-    {"kv_node_write_delays", kCounter, "delays", "The same as kv_node_storage_delays_count."},
-    {"kv_node_write_delay_ns_max", kGauge, "nanoseconds", "The longest delay since the start."},
-};
-
+    KV_STORAGE_STATUS(KV_NODE_METRIC_)};
 constexpr Metric kGossipMetrics[] = {
-    {"kv_gossip_voter", kGauge, "boolean", "Whether it is a voter and may vote."},
-    {"kv_gossip_proposing", kGauge, "boolean",
-     "Whether it is proposing a change of the cluster map."},
-    {"kv_gossip_store_failed", kGauge, "boolean", "Whether it cannot store its votes."},
-    {"kv_gossip_store_was_rolled_back", kGauge, "boolean",
-     "Whether its directory was found to be an old copy."},
-    {"kv_gossip_start_number", kGauge, "none", "The number of its present start."},
-    {"kv_gossip_start_judged", kGauge, "boolean", "Whether the voters have confirmed this start."},
-    {"kv_gossip_ill_health", kGauge, "score",
-     "How much it doubts its own connection; 0 is healthy. It waits 1 + this many times as long "
-     "before it suspects others."},
-    {"kv_gossip_seeds", kGauge, "endpoints", "Seeds in its settings."},
-    {"kv_gossip_frames", kCounter, "frames", "Frames received."},
-    {"kv_gossip_frames_refused", kCounter, "frames", "Frames that were malformed."},
-    {"kv_gossip_frames_of_another_cluster", kCounter, "frames",
-     "Frames from members of another cluster."},
-    {"kv_gossip_frames_sent", kCounter, "frames", "Frames sent."},
-    {"kv_gossip_frames_dropped", kCounter, "frames", "Frames that could not be sent."},
-    {"kv_gossip_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
-    {"kv_gossip_epoch", kGauge, "epoch", "The epoch of its cluster map."},
-    {"kv_gossip_member", kGauge, "none", "Its member's number."},
-};
-
+    KV_GOSSIP_STATUS(KV_GOSSIP_METRIC_) KV_DAEMON_STATUS(KV_GOSSIP_METRIC_)};
 constexpr Metric kRepairMetrics[] = {
-    {"kv_repair_hints_delivered", kCounter, "hints", "Hints that it delivered."},
-    {"kv_repair_hints_refused", kCounter, "hints", "Hints that their member refused."},
-    {"kv_repair_hints_timed_out", kCounter, "hints", "Deliveries of hints that got no answer."},
-    {"kv_repair_hints_struck", kCounter, "hints",
-     "Hints that it had deleted after their delivery."},
-    {"kv_repair_comparisons", kCounter, "comparisons",
-     "Comparisons of Merkle roots with another member."},
-    {"kv_repair_exchanges", kCounter, "exchanges",
-     "Exchanges of records between two replicas that differed."},
-    {"kv_repair_exchanges_failed", kCounter, "exchanges", "Exchanges that did not finish."},
-    {"kv_repair_debts_paid", kCounter, "repairs", "Owed repairs that were completed."},
-    {"kv_repair_records_moved", kCounter, "records", "Records copied between replicas."},
-    {"kv_repair_records_moved_between_dcs", kCounter, "records",
-     "Records copied between data centres."},
-    {"kv_repair_records_streamed", kCounter, "records",
-     "Records copied to an empty replica without a comparison."},
-    {"kv_repair_bytes_moved", kCounter, "bytes", "The size of the records that were copied."},
-    {"kv_repair_records_purged", kCounter, "records", "Deleted keys that its purges have removed."},
-    {"kv_repair_purges_wait_for", kGauge, "none", "The number of each member that purges wait for.",
-     "index"},
-    {"kv_repair_rounds_waiting", kGauge, "keys",
-     "Linearizable keys that wait for a round, mostly because their values have expired."},
-    {"kv_repair_partitions_to_prove", kGauge, "replicas",
-     "Its member's replicas of partitions that other members hold, too."},
-    {"kv_repair_partitions_proven", kGauge, "replicas",
-     "Replicas that it has found equal to the others since it started."},
-    {"kv_repair_seconds_since_proven_equal", kGauge, "seconds",
-     "The longest time since it found one of its replicas equal to the others."},
-    {"kv_repair_leads_moves", kGauge, "boolean", "Whether it is the one that advances moves."},
-    {"kv_repair_map_changes", kCounter, "changes",
-     "Changes of the cluster map that it made for moves."},
-    {"kv_repair_frames_dropped_total", kCounter, "frames",
-     "Frames that it did not send, because the peer's queue was full.", "",
-     "kv_repair_frames_dropped"},
-    {"kv_repair_resident_bytes", kGauge, "bytes", "The resident memory of the process."},
-    {"kv_repair_epoch", kGauge, "epoch", "The epoch of its cluster map."},
-    {"kv_repair_member", kGauge, "none", "Its member's number."},
-};
+    KV_REPAIR_STATUS(KV_REPAIR_METRIC_) KV_DAEMON_STATUS(KV_REPAIR_METRIC_)};
+// clang-format on
 
 constexpr Metric kHttpMetrics[] = {
     {"kv_http_responses_total", kCounter, "responses", "Responses, by status code.", "code"},
@@ -506,7 +227,7 @@ std::string metrics_manual() {
     if (*group.introduction != '\0') page.append(group.introduction).append("\n\n");
     page += "| name | type | unit | labels | meaning |\n|---|---|---|---|---|\n";
     for (const Metric& metric : group.metrics) {
-      page.append("| `").append(metric.name).append("`");
+      page.append("| `").append(metric.exported_name()).append("`");
       for (const char* cell : {to_string(metric.type), metric.unit, metric.labels, metric.help})
         page.append(" | ").append(cell);
       page += " |\n";

@@ -1,4 +1,5 @@
 // Every metric of kv, with its type, unit and help text. docs/metrics.md is made from this table.
+// The metrics of the daemons' status fields are declared with those (protocol/status_fields.h).
 // Released names never change. A new name follows Prometheus's conventions. Pure.
 #pragma once
 
@@ -12,14 +13,15 @@ enum class MetricType : uint8_t { counter, gauge, histogram };
 const char* to_string(MetricType type);
 
 struct Metric {
+  /// For a field of a member's status, this is `kv_` and the path to the field.
   const char* name;
   MetricType type;
   const char* unit;
   const char* help;
   const char* labels = "";  ///< Beside those of its group.
-  /// A member's metric is named after the path to its number in the member's status. If it is not,
-  /// this is the path.
-  const char* source = nullptr;
+  const char* suffix = "";
+
+  std::string exported_name() const { return std::string(name) + suffix; }
 };
 
 struct MetricGroup {

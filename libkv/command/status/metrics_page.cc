@@ -14,15 +14,12 @@ namespace {
 /// Histograms go from 131 µs to 8.6 s.
 constexpr size_t kFirstMetricBucket = 6, kLastMetricBucket = 38;
 
-/// Finds a metric by its name or by its source. Returns null if there is none.
+/// Returns null if no metric has that name.
 const Metric* find_metric(std::string_view name) {
   static const auto kByName = [] {
     std::map<std::string_view, const Metric*> all;
     for (const MetricGroup& group : metric_groups())
-      for (const Metric& metric : group.metrics) {
-        all[metric.name] = &metric;
-        if (metric.source != nullptr) all[metric.source] = &metric;
-      }
+      for (const Metric& metric : group.metrics) all[metric.name] = &metric;
     return all;
   }();
   const auto found = kByName.find(name);
@@ -60,7 +57,7 @@ void MetricsPage::add_line(const Metric& metric, const char* suffix, const std::
                            const Report& value) {
   const std::optional<bool> flag = value.as_boolean();
   if (!flag && !value.as_real()) return;
-  std::string& lines = lines_[&metric].append(metric.name).append(suffix);
+  std::string& lines = lines_[&metric].append(metric.exported_name()).append(suffix);
   if (!labels.empty()) lines.append("{").append(labels).append("}");
   lines.append(" ").append(json_line(flag ? Report(*flag ? 1 : 0) : value));
 }
@@ -104,8 +101,9 @@ std::string MetricsPage::text() const {
     for (const Metric& metric : group.metrics) {
       const auto found = lines_.find(&metric);
       if (found == lines_.end()) continue;
-      page.append("# HELP ").append(metric.name).append(" ").append(metric.help);
-      page.append("\n# TYPE ").append(metric.name).append(" ").append(to_string(metric.type));
+      const std::string name = metric.exported_name();
+      page.append("# HELP ").append(name).append(" ").append(metric.help);
+      page.append("\n# TYPE ").append(name).append(" ").append(to_string(metric.type));
       page.append("\n").append(found->second);
     }
   return page;

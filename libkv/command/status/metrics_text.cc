@@ -14,7 +14,7 @@ namespace {
 
 uint64_t count_able_voters(const ClusterSurvey& survey) {
   return static_cast<uint64_t>(std::ranges::count_if(survey.members, [&](const MemberSurvey& each) {
-    return each.status && flag_at(*each.status, {"gossip", "voter"}) &&
+    return each.gossip().voter.value_or(false) &&
            contains(elements_at(survey.ring, {"voters"}), Report(each.member));
   }));
 }

@@ -125,7 +125,7 @@ std::string start_command(const ClusterSurvey& survey, const MemberSurvey& membe
 bool has_full_disk(const ClusterSurvey& survey, MemberNumber member) {
   const NodeReport& node = surveyed(survey, member).node();
   // A log that has failed needs a restart, which is a finding of its own.
-  return node.disk_is_full || (node.lacks_space && !node.log_failed);
+  return node.disk_is_full || (node.storage_lacks_space && !node.log_failed);
 }
 
 FullMembers full_members(const ClusterSurvey& survey) {
