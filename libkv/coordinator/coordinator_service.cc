@@ -566,6 +566,7 @@ void CoordinatorService::send_reply(PeerId client, const ClientReply& reply) {
         switch (done.answer) {
           case Answer::ok:
           case Answer::not_found:
+          case Answer::too_large:
             ++counters_.answers_ok;
             break;
           case Answer::unavailable:

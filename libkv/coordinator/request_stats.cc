@@ -16,6 +16,7 @@ constexpr const char* kOutcomeNames[] = {"ok", "conflict", "rejected", "unknown"
 RequestStats::Outcome RequestStats::outcome_of(Answer answer, bool has_detail) {
   switch (answer) {
     case Answer::ok:
+    case Answer::too_large:  // The client asks again, so nothing has failed.
       return ok;
     case Answer::not_found:  // With a detail, it is the keyspace that is missing.
       return has_detail ? rejected : ok;

@@ -13,6 +13,7 @@ ErrorKind kind_of(Answer answer) {
       return ErrorKind::not_found;
     case Answer::invalid:
     case Answer::too_many_siblings:
+    case Answer::too_large:
       return ErrorKind::invalid;
     case Answer::unknown:
       return ErrorKind::unknown;

@@ -51,6 +51,7 @@ std::optional<size_t> served_bytes(const ClientReply& reply) {
       [](const auto& done) -> std::optional<size_t> {
         // With a detail, *not_found* means that the keyspace is missing.
         const bool is_served = done.answer == Answer::ok || done.answer == Answer::conflict ||
+                               done.answer == Answer::too_large ||
                                (done.answer == Answer::not_found && done.detail.empty());
         return is_served ? std::optional(payload_of(done)) : std::nullopt;
       },

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libkv/coordinator/plan/coordinator_plan.h"
+#include "libkv/coordinator/read/reply_limit.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
@@ -25,6 +26,8 @@ void PageSettler::read_more(StepActions* actions) {
     actions->add(page_.records[i].key.view(), step_of(ChangeVerb::read), deadline_);
   }
   if (!reading_.empty()) return;
+  // A key may have got a larger value since the scan read it.
+  limit_page(request_, &page_);
   actions->reply = std::move(page_);
   actions->finished = true;
 }

@@ -5,6 +5,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/plan/value_expiry.h"
+#include "libkv/coordinator/read/reply_limit.h"
 
 namespace kv {
 
@@ -17,7 +18,8 @@ RegisterRequest::RegisterRequest(msg::ClientGet get, Instant now)
       everywhere(get.r == static_cast<uint8_t>(msg::Quorum::all)),
       handed_on(get.handed_on),
       traced(get.traced != 0),
-      takes_word(get.takes_word) {}
+      takes_word(get.takes_word),
+      reply_bytes_max(get.reply_bytes_max) {}
 
 RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
     : id(put.id),
@@ -71,6 +73,7 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
   if (!request.change) {
     msg::ClientGet get = fill(msg::ClientGet());
     if (request.everywhere) get.r = static_cast<uint8_t>(msg::Quorum::all);
+    get.reply_bytes_max = request.reply_bytes_max;
     return get;
   }
   msg::ClientPut put = fill(msg::ClientPut());
@@ -149,6 +152,7 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
   } else {
     done.record.siblings = record.siblings;
   }
+  limit_reply(request.reply_bytes_max, &done);
   return done;
 }
 

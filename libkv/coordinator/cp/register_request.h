@@ -51,7 +51,8 @@ struct RegisterRequest {
   bool has_all_rounds = true;  ///< False if an earlier try has not reported its rounds.
   bool handed_on = false;      ///< By another coordinator: it is not handed on again.
   bool traced = false;
-  bool takes_word = false;  ///< Its client knows the message Underway.
+  bool takes_word = false;       ///< Its client knows the message Underway.
+  uint64_t reply_bytes_max = 0;  ///< See ClientGet.
   /// For a read of a snapshot: the counts when its pass began.
   std::shared_ptr<const WriteCounts> counts_before;
 };

@@ -6,8 +6,8 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
-#include "libkv/base/thresholds.h"
 #include "libkv/coordinator/read/get_messages.h"
+#include "libkv/coordinator/read/reply_limit.h"
 #include "libkv/model/register.h"
 #include "libkv/ring/slot_members.h"
 
@@ -54,7 +54,7 @@ void GetGroup::add(Request&& request, CoordinatorActions* actions) {
     read.key = request.key;
     read.digest_only = i > 0;
     read.durable = strict_;
-    if (i == 0) read.record_bytes_max = thresholds.large_record_bytes;
+    if (i == 0) read.record_bytes_max = first_read_bytes_max(request);
   }
   Entry& get = entries_.emplace_back(std::move(request));
   get.due = due_of(get);
@@ -87,6 +87,12 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   const size_t reader = done.id - terms_.base_of(index);
   Entry& get = entries_[index];
   const bool is_awaited = reader < readers_.size() && (get.answered >> reader & 1) == 0;
+  // To begin a linearizable get anew would fetch the record that the client does not accept.
+  if (is_linearizable_ && exceeds_limit(done.record_bytes, get.request.reply_bytes_max)) {
+    actions->reply = too_large_get(get.request.id, terms_.plan.epoch(), done.record_bytes);
+    end(get, actions);
+    return true;
+  }
   if (!is_awaited || at.now >= deadline_of(get.request.time_left, terms_.begun.now) ||
       !agrees(get, reader, done, at.latest()) || at.doubts_expiry_in(done.record) ||
       (is_linearizable_ && has_expired(get.record, at.latest()) && !KV_PLANTED(read_expired)))
@@ -111,10 +117,14 @@ bool GetGroup::on_answer(msg::ReadDone& done, const Moment& at, CoordinatorActio
   reply.replicas = reply.needed = static_cast<uint8_t>(readers_.size());
   if (is_linearizable_) get.record.context = context_of(version_of(get.record, get.round));
   show_record(std::move(get.record), terms_.plan, at.wall, &reply);
+  end(get, actions);
+  return true;
+}
+
+void GetGroup::end(Entry& get, CoordinatorActions* actions) {
   get.is_open = false;
   get.request.key = {};
   actions->finished = true;
-  return true;
 }
 
 bool GetGroup::postpone(Entry& get, const Moment& at, RetryBudget& hedges) const {

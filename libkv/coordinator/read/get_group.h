@@ -66,6 +66,7 @@ class GetGroup {
  private:
   bool agrees(const Entry& get, size_t reader, const msg::ReadDone& done, WallTime now) const;
   Instant due_of(const Entry& get) const;
+  static void end(Entry& get, CoordinatorActions* actions);
 
   const Settings& settings_;
   GroupTerms terms_;

@@ -10,6 +10,7 @@
 #include "libkv/coordinator/plan/owe.h"
 #include "libkv/coordinator/plan/put_layout.h"
 #include "libkv/coordinator/read/get_messages.h"
+#include "libkv/coordinator/read/reply_limit.h"
 
 namespace kv {
 
@@ -166,7 +167,12 @@ void GetMachine::send_read(Source& source, bool full, const Step& step) {
   read.digest_only = !full;
   read.durable = strict_;
   // One whose size is known is asked for whatever that is.
-  if (full && source.record_bytes == 0) read.record_bytes_max = thresholds.large_record_bytes;
+  if (full && source.record_bytes == 0) {
+    // A kv-node of the previous release reports the size of a record that it leaves out only if the
+    // record is large. So later reads do not use the client's limit.
+    read.record_bytes_max =
+        source.sends == 1 ? first_read_bytes_max(request_) : thresholds.large_record_bytes;
+  }
   source.state = State::waiting;
   source.full = full;
   source.hedged = false;
@@ -233,9 +239,9 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
   Source* source = source_of(done.id);
   const bool awaited = source != nullptr && source->state == State::waiting;
   // A digest that comes after the record was asked for does not answer that.
-  const bool is_too_large = done.record_bytes > 0 && awaited && source->ids.back() == done.id;
+  const bool is_latest = awaited && source->ids.back() == done.id;
   const bool answers = awaited && (done.answer != Answer::ok || done.has_record || !source->full ||
-                                   is_too_large || is_empty_digest(done.digest));
+                                   is_latest || is_empty_digest(done.digest));
   if (!answers) return settle(step);
   step.note_answered(source->candidate.member, source->sent, strict_);
   const bool is_sound = !done.has_record || is_of_kind(done.record, plan_.keyspace->record_kind());
@@ -252,6 +258,8 @@ void GetMachine::on_answer(msg::ReadDone done, const Moment& at, CoordinatorActi
   source->digest = done.digest;
   source->round = done.round;
   if (done.has_record) source->record = std::move(done.record);
+  if (is_reading() && exceeds_limit(done.record_bytes, request_.reply_bytes_max))
+    reply_too_large(done.record_bytes, step);
   if (!done.has_record && done.record_bytes > 0) wait_for_large(*source, done.record_bytes, step);
   if (!done.has_record && is_empty_digest(done.digest)) source->record = Record();
   settle(step);
@@ -577,9 +585,15 @@ void GetMachine::reply_record(const Step& step) {
   for (const Part& part : rule_.parts())
     done.fallbacks = static_cast<uint8_t>(done.fallbacks + substitutes_counted(part));
   show_record(*merged_, plan_, step.at.wall, &done);
+  limit_reply(request_.reply_bytes_max, &done);
   replied_ = true;
   step.out.reply = std::move(done);
   repair_stale(step);
+}
+
+void GetMachine::reply_too_large(uint64_t bytes, const Step& step) {
+  replied_ = true;
+  step.out.reply = too_large_get(request_.id, plan_.epoch(), bytes);
 }
 
 std::string GetMachine::facts() const {

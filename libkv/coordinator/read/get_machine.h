@@ -29,6 +29,7 @@
 //   others are fewer than R, or do not answer. A hedge never goes there.
 // - A replica tells the size of a large record before it sends it. Then one replica alone is asked
 //   for the record, and has more time.
+// - If a replica reports a size that the client does not accept, the answer is *too_large* at once.
 // - A replica at which the key's bytes are corrupt does not count, and is named as owed a repair.
 //
 // Pure; deterministic. Not thread-safe. Owns what it is constructed with. After `finished`, no
@@ -154,6 +155,7 @@ class GetMachine {
   bool may_still_answer(const Part& part) const;
   const Part* lost_part() const;
   void reply_record(const Step& step);
+  void reply_too_large(uint64_t bytes, const Step& step);
   void fail(Answer answer, const std::string& why, const Step& step);
   void fail_short(const Step& step);
   std::string facts() const;

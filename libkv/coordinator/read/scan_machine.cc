@@ -8,6 +8,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/quorum.h"
+#include "libkv/coordinator/read/reply_limit.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
@@ -628,10 +629,7 @@ void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
 }
 
 std::string ScanMachine::start_after(BytesView key) const {
-  std::string start(key);
-  // The least key above it; `to` is exclusive already.
-  if (!request_.reverse) start.push_back('\0');
-  return start;
+  return scan_start_after(key, request_.reverse);
 }
 
 void ScanMachine::finish_page(bool more, const Step& step) {
@@ -651,6 +649,7 @@ void ScanMachine::finish_page(bool more, const Step& step) {
     done.coverage = gap_.empty() ? msg::Coverage::complete : msg::Coverage::incomplete;
   done.detail = gap_;
   if (done.more) done.next = start_after(*frontier_);
+  limit_page(request_, &done);
   finished_ = true;
   step.out.reply = std::move(done);
 }
@@ -712,7 +711,8 @@ std::string ScanMachine::needed_text() const {
 
 bool ScanMachine::page_is_full() const {
   return records_.size() >= records_max_ || looked_at_ >= settings_.looked_at_max ||
-         bytes_ >= settings_.bytes_max || ids_run_short();
+         bytes_ >= settings_.bytes_max || exceeds_limit(bytes_, request_.reply_bytes_max) ||
+         ids_run_short();
 }
 
 // Each stream may ask for one more page, as often as that is sent; only many members with pages of

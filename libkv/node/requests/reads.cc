@@ -207,7 +207,8 @@ void Reads::tell_read(ReadStep& step, Answer answer) {
     const uint64_t bytes = step.record.value_bytes();
     const uint64_t bytes_max = step.request.record_bytes_max;
     done.has_record = !step.request.digest_only && (bytes_max == 0 || bytes <= bytes_max);
-    if (!done.has_record && bytes > thresholds.large_record_bytes) done.record_bytes = bytes;
+    if (!done.has_record && (!step.request.digest_only || bytes > thresholds.large_record_bytes))
+      done.record_bytes = bytes;
     if (done.has_record) done.record = std::move(step.record);
     done.refilling = step.placed.standing.filling || core_.partitions.in_doubt ||
                      (step.placed.standing.slot &&

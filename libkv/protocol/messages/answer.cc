@@ -42,6 +42,8 @@ std::string to_string(Answer answer) {
       return "no_map";
     case Answer::stale_round:
       return "stale_round";
+    case Answer::too_large:
+      return "too_large";
   }
   return "answer " + std::to_string(static_cast<unsigned>(answer)) + ", of a newer version";
 }
@@ -72,6 +74,8 @@ std::string in_words(Answer answer) {
       return "it has no cluster map yet";
     case Answer::stale_round:
       return "it has purged what this was read from";
+    case Answer::too_large:
+      return "the reply is larger than the request accepts";
     default:
       return to_string(answer);
   }

@@ -30,6 +30,7 @@ enum class Answer : uint8_t {
   wrong_cluster = 16,
   no_map = 17,       ///< No map yet: before kv-init, or just started.
   stale_round = 18,  ///< The record was read before a purge that has happened here: read again.
+  too_large = 19,  ///< The reply would exceed the request's `reply_bytes_max`. See `needed_bytes`.
 };
 
 /// `unavailable`, `no_map`, as reports and logs have it; of one that is not known, `answer 200, of
@@ -42,7 +43,7 @@ std::string told_by(MemberNumber member, Answer answer);
 
 /// False: a newer version's. It means unavailable for a read and unknown for a write.
 constexpr bool is_known(Answer answer) {
-  return answer <= Answer::stale_round;
+  return answer <= Answer::too_large;
 }
 
 /// Whether the answer says for certain that the request changed nothing there.

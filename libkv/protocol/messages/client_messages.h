@@ -251,8 +251,11 @@ struct ClientGet {
   uint64_t clock = 0;       ///< As in ClientPut.
   Duration queued{};        ///< As in ClientPut.
   Duration timeout{};       ///< In a retry: the time that was left at the first try.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
-  static constexpr size_t kLaterFields = 7;
+  /// Unless it is 0, the answer is *too_large* if the reply's values together may be larger. A
+  /// coordinator of the previous release ignores it, so the client must still take a larger reply.
+  uint64_t reply_bytes_max = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o)
+  static constexpr size_t kLaterFields = 8;
 };
 
 /// The request needs more time, as its record is large or a link is slow: the client shall wait so
@@ -291,8 +294,11 @@ struct GetDone {
   /// How many of `replicas` are fallbacks or copies that are not whole. If any, it may be stale.
   uint8_t fallbacks = 0;
   bool hides_equal = false;  ///< Further siblings have the same value as a visible one.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
-  static constexpr size_t kLaterFields = 2;
+  /// For *too_large*: the `reply_bytes_max` with which to ask again. It may be one replica's size,
+  /// which also counts values that have expired or been replaced. So the key need not exist.
+  uint64_t needed_bytes = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 3;
 };
 
 /// How far a watcher has read the changes of one kv-node.
@@ -411,8 +417,11 @@ struct ClientScan {
   /// The least that the client accepts. With `complete`, an ap keyspace's R does not apply.
   Coverage coverage = Coverage::unchecked;
   bool shows_equal = false;  ///< Siblings with the same value are all returned.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z, aa)
-  static constexpr size_t kLaterFields = 15;
+  /// As in ClientGet, for the page's keys and values together. The page ends before a record that
+  /// does not fit. If that is its first one, the answer is *too_large*. A watch ignores it.
+  uint64_t reply_bytes_max = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z, aa, ab)
+  static constexpr size_t kLaterFields = 16;
 };
 
 struct ScanDone {
@@ -436,8 +445,11 @@ struct ScanDone {
   IntentNews intents = {};
   Coverage coverage = Coverage::unchecked;  ///< If it is `incomplete`, `detail` says why.
   bool has_ttl = false;                     ///< The keyspace has a time to live.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q)
-  static constexpr size_t kLaterFields = 9;
+  /// The size of the key and values of the record that did not fit: the first one for *too_large*,
+  /// and the one after the page for *ok*. It is 0 if the page has ended for another reason.
+  uint64_t needed_bytes = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r)
+  static constexpr size_t kLaterFields = 10;
 };
 
 }  // namespace kv::msg

@@ -192,7 +192,7 @@ struct ReadDone {
   bool has_record = false;
   Record record;
   bool refilling = false;     ///< Merge it, but do not count it towards a strict R.
-  uint64_t record_bytes = 0;  ///< Of a large record that was left out.
+  uint64_t record_bytes = 0;  ///< Of a record that was left out, if it is large or was wanted.
   /// `refilling` is set only because the voters' verdict is overdue: no loss is known.
   bool unjudged = false;
   /// It was a durable read of a linearizable key, at a copy that takes part in rounds.
