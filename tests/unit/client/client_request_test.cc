@@ -108,6 +108,14 @@ TEST(ClientRequest, ATryThatTheCoordinatorCallsTooShortIsFollowedByALongerOne) {
   EXPECT_EQ(client.put().time_left, 1800ms);
 }
 
+TEST(ClientRequest, TooLargeEndsAGetAndItsCoordinatorHasServedIt) {
+  RequestDriver client(a_get());
+  client.tick(1ms);
+  client.reply<msg::GetDone>(100, Answer::too_large);
+  EXPECT_EQ(std::get<msg::GetDone>(client.actions_.reply.value()).answer, Answer::too_large);
+  EXPECT_TRUE(client.router().has_served(a_get(), 0, Instant()));
+}
+
 TEST(ClientRequest, APostponedPutKeepsItsTimeoutAndReportsItsTrueAge) {
   RequestDriver client(a_put());
   client.postpone(500ms);

@@ -229,6 +229,29 @@ TEST_F(CoordinatorServiceTest, ItReportsEarlierWritesToAKeyspaceThatHasBecomeRea
   }
 }
 
+TEST_F(CoordinatorServiceTest, AGetInAGroupEndsWhenAReplicaReportsASizeThatIsNotAccepted) {
+  for (const KeyspaceKind kind : {KeyspaceKind::ap, KeyspaceKind::cp}) {
+    ring = testing::SmallRing(3, 3, 2, 2);
+    ring.map.keyspaces[0].kind = kind;
+    hellos = 0;
+    gets.clear();
+    start({});
+    give(kClient, msg::ClientGet{.id = 1,
+                                 .time_left = 5s,
+                                 .keyspace = "t",
+                                 .key = SharedBytes("k"),
+                                 .reply_bytes_max = 10});
+    msg::ReadDone size;
+    size.id = std::exchange(reads, {}).at(0);
+    size.record_bytes = 11;
+    give(kNode, size);
+    EXPECT_EQ(gets[1].answer, Answer::too_large);
+    EXPECT_EQ(gets[1].needed_bytes, 11U);
+    EXPECT_TRUE(reads.empty());
+    EXPECT_FALSE(service->owes_answers());
+  }
+}
+
 TEST_F(CoordinatorServiceTest, BeforeItStopsItAnswersWhatItHasTaken) {
   start({});
   put(1, 10);

@@ -315,6 +315,7 @@ TEST(GroupDeskTest, AGetInAGroupDoesWhatItsMachineWould) {
     get.r = world.quorum();
     get.strict = world.one_in(4);
     get.takes_word = true;
+    if (seed % 2 == 0) get.reply_bytes_max = 1000;
     Twins<GetGroup>(world, courses).run(get);
   }
   EXPECT_GT(courses.ended_in_group, kTwinSeeds / 10);

@@ -551,6 +551,35 @@ TEST_F(LargeGet, ItsRecordIsAskedForOnceAndWithItsTime) {
   EXPECT_FALSE(actions_.reply);
 }
 
+TEST_F(LargeGet, ARecordThatTheClientDoesNotAcceptIsNotFetched) {
+  get_.reply_bytes_max = 100;
+  begin(true);
+  const msg::Read read = sent<msg::Read>().at(0);
+  EXPECT_EQ(read.record_bytes_max, 100U);
+  tell_size(read);
+  const auto& done = std::get<msg::GetDone>(actions_.reply.value());
+  EXPECT_EQ(done.answer, Answer::too_large);
+  EXPECT_EQ(done.needed_bytes, kBytes);
+  EXPECT_TRUE(actions_.finished && actions_.to_nodes.empty() && !actions_.underway);
+}
+
+// A kv-node of the previous release does that unless the record is large.
+TEST_F(LargeGet, ARecordThatIsLeftOutWithoutItsSizeIsFetchedAndMeasured) {
+  get_.reply_bytes_max = 100;
+  begin(true);
+  for (msg::Read read : sent<msg::Read>()) {
+    read.digest_only = true;
+    answer(read, record_of(101));
+  }
+  const msg::Read again = sent<msg::Read>().at(0);
+  EXPECT_EQ(again.record_bytes_max, thresholds.large_record_bytes);
+  answer(again, record_of(101));
+  const auto& done = std::get<msg::GetDone>(actions_.reply.value());
+  EXPECT_EQ(done.answer, Answer::too_large);
+  EXPECT_EQ(done.needed_bytes, 101U);
+  EXPECT_TRUE(done.record.siblings.empty());
+}
+
 TEST_F(LargeGet, AClientThatDoesNotListenKeepsItsDeadline) {
   begin(false);
   const Instant deadline = at_.now + get_.time_left;

@@ -165,6 +165,23 @@ TEST(ScanMachine, MergesTheStreamsInKeyOrder) {
   EXPECT_EQ(world.all({}), "a=a1 b=b2 c=c1 e=e1 ");
 }
 
+TEST(ScanMachine, APageKeepsWithinTheBytesThatItsClientAccepts) {
+  ScanWorld world = five_keys(3);
+  world.put(1, "c", 1000);
+  msg::ClientScan scan;
+  scan.reply_bytes_max = 6;
+  EXPECT_EQ(world.all(scan), "a=a1 b=b2 | c=c1000 | e=e1 ");
+  EXPECT_EQ(world.page(scan).needed_bytes, 6U);
+  scan.reverse = true;
+  EXPECT_EQ(world.all(scan), "e=e1 | c=c1000 | b=b2 a=a1 ");
+  scan.to = "e";
+  scan.reply_bytes_max = 5;
+  const msg::ScanDone refusal = world.page(scan);
+  EXPECT_EQ(refusal.answer, Answer::too_large);
+  EXPECT_EQ(refusal.needed_bytes, 6U);
+  EXPECT_TRUE(refusal.records.empty());
+}
+
 msg::ClientScan covering(msg::Coverage coverage = msg::Coverage::complete) {
   msg::ClientScan scan;
   scan.strict = true;

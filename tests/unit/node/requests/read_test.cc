@@ -449,6 +449,11 @@ TEST_F(ReadTest, ALargeRecordIsToldByItsSizeUntilItIsAskedForWhole) {
   replica->on({1}, request);
   EXPECT_EQ(values(answers.last<msg::ReadDone>().record), std::vector<std::string>{"v"});
   EXPECT_EQ(answers.last<msg::ReadDone>().record_bytes, 0u);
+  mint("small", "vv");
+  request.record_bytes_max = 1;
+  replica->on({1}, request);
+  EXPECT_FALSE(answers.last<msg::ReadDone>().has_record);
+  EXPECT_GE(answers.last<msg::ReadDone>().record_bytes, 2u);
 }
 
 TEST_F(ReadTest, AnAskerGetsNoLargeRecordUntilItHasTakenItsAnswers) {
