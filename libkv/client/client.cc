@@ -144,7 +144,10 @@ void Client::launch_waiting() {
 }
 
 void Client::release(const AdmissionQueue::Ticket& ticket, const ClientReply& reply) {
-  admission_.end(ticket, served_bytes(reply), clock_.now());
+  // The get that follows *too_large* will be as large as it says, so the window must expect that.
+  const auto* got = std::get_if<msg::GetDone>(&reply);
+  const bool is_too_large = got != nullptr && got->answer == Answer::too_large;
+  admission_.end(ticket, is_too_large ? got->needed_bytes : served_bytes(reply), clock_.now());
   last_failure_.clear();
   std::visit(
       [this](const auto& done) {

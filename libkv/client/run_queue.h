@@ -11,9 +11,12 @@
 // When the input pauses, nothing waits for a longer run.
 //
 // - A write is held back until the previous write of its key has its reply.
-// - The size of a get's reply is not known beforehand. If ordered replies overflow the memory, only
-//   the oldest requests are sent for a while. A reply that is too far ahead is dropped, and its get
-//   is sent again later.
+// - A get reserves memory for its reply before it joins a run, and accepts no more than that
+//   (ClientGet::reply_bytes_max). After *too_large* it reserves what it needs, and is sent again.
+//   Reservations are made in the stream's order, and their size follows the latest values.
+// - The oldest request never waits for memory. So bytes() may exceed the limit by one request, and
+//   by 1.25 times the largest value. A coordinator of the previous release ignores reservations.
+//   Its larger replies are kept, and no further get reserves memory until they fit.
 //
 // Pure; deterministic. Not thread-safe.
 #pragma once
@@ -21,6 +24,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <variant>
@@ -35,13 +39,12 @@ class RunQueue {
   struct Settings {
     /// If false, each reply can be taken at once, and a slow request holds up no others.
     bool is_ordered = true;
-    size_t bytes = 32U << 20;  ///< Of all requests and replies that the queue holds.
+    size_t bytes = 32U << 20;  ///< Of all requests, reservations and replies in the queue.
     size_t run_requests = 256;
     size_t run_bytes = 256U << 10;
     /// No run begins while so many writes await their replies. A get counts twice, as its reply may
     /// be large.
     size_t in_flight = 2048;
-    size_t first_gets = 32;  ///< No more are sent before one has shown the size of a value.
   };
   struct Next {
     uint64_t number = 0;
@@ -77,7 +80,7 @@ class RunQueue {
   size_t size() const { return size_; }
   /// Returns true if a write of this key may be among them.
   bool has_write_of(BytesView key) const;
-  /// Returns the memory of those requests and of their replies so far.
+  /// Returns the memory of those requests and their replies, with what is reserved for replies.
   size_t bytes() const { return bytes_; }
 
  private:
@@ -89,6 +92,8 @@ class RunQueue {
     State state = State::unsent;
     std::optional<uint64_t> written_key = {};  ///< Its hash.
     uint64_t next_write = 0;                   ///< The one that is blocked by this one, or 0.
+    size_t reserved = 0;  ///< For the reply of a get. `bytes` does not include it.
+    size_t needed = 0;    ///< The size that *too_large* has reported for it, or 0.
   };
   struct Run {
     uint32_t partition = 0;
@@ -96,6 +101,7 @@ class RunQueue {
     size_t bytes = 0;
     size_t sent = 0;
     std::optional<Instant> began = {};  ///< When next() first saw this run.
+    bool is_retry = false;              ///< It has one get that is sent again.
   };
 
   Entry& at(uint64_t number) { return *entries_[number - first_]; }
@@ -104,10 +110,16 @@ class RunQueue {
   bool is_complete(const Run& run) const;
   bool gathers(Instant now) const;
   void plan();
+  size_t usual_reservation() const;
+  size_t reservation_of(const Entry& entry) const;
+  bool reserve(uint64_t number);
+  void release(Entry& entry);
+  void note_value(size_t bytes);
   void join_run(uint64_t number);
   void close(const Run& run);
-  void forget_runs();
-  bool keeps_reply(uint64_t number, size_t bytes);
+  bool may_send(Instant now) const;
+  uint64_t leave_run();
+  bool must_ask_again(Entry& entry, const msg::GetDone& got);
   void refuse(uint64_t number);
   void finish(uint64_t number, ClientReply reply, State state);
 
@@ -115,13 +127,14 @@ class RunQueue {
   std::deque<std::unique_ptr<Entry>> entries_;  ///< Null where a reply was taken out of order.
   std::deque<uint64_t> finished_;               ///< Only without order.
   uint64_t first_ = 1;                          ///< The number of the oldest entry.
-  uint64_t planned_ = 1;  ///< The unsent entries below this number are in runs.
+  uint64_t planned_ = 1;         ///< The unsent entries below this number are in runs, or deferred.
+  std::set<uint64_t> deferred_;  ///< The gets that wait for a larger reservation.
   std::deque<Run> runs_;
   std::unordered_map<uint32_t, Run*> growing_;          ///< By partition.
   std::unordered_map<uint64_t, uint64_t> last_writes_;  ///< By the hash of their key.
   size_t size_ = 0, bytes_ = 0, in_runs_ = 0, in_flight_ = 0;
-  bool has_seen_value_ = false, expects_more_ = false;
-  size_t reply_bytes_ = 0;  ///< The expected size of a reply's values.
+  bool expects_more_ = false;
+  size_t reservation_ = 0;  ///< For the next get. It is 0 until the first one has its reply.
   std::optional<std::pair<Answer, std::string>> refusal_;
 };
 

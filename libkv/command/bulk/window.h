@@ -19,9 +19,7 @@ class Window {
   using Outcome = std::function<void(const Tag&, const ClientReply&)>;
 
   Window(Client& client, Outcome outcome)
-      : client_(client),
-        pipeline_(Pipeline::open(client, {.queue = {.first_gets = 1}})),
-        outcome_(std::move(outcome)) {}
+      : client_(client), pipeline_(Pipeline::open(client, {})), outcome_(std::move(outcome)) {}
 
   /// Adds a request, and first waits for earlier ones if there are too many. A put gets its id.
   /// `tag_bytes` is the size of any values that only the tag holds.
