@@ -2,7 +2,7 @@
 //
 //   kv_sim --seed S [--seeds N] [--hours H] [--seconds T] [--no-faults] [--twice] [--trace]
 //          [--only CLASS,CLASS…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]
-//          [--routes] [--dumps] [--no-thresholds]
+//          [--routes] [--dumps] [--reply-limits] [--no-thresholds]
 //
 // Each seed is a cluster of its own; `--hours` and `--seconds` say how long each has faults.
 // `--twice` runs each seed again and compares the traces. `--only` names the classes of faults (as
@@ -10,6 +10,7 @@
 // the seed has one. `--moves` has members come and go, in any world. `--stop` ends everything at
 // the first violation. `--watch` prints every message about a key, such as `strict/1003`.
 // With `--routes`, clients learn the ring, and it is often stale or wrong (sim_routing.h).
+// With `--reply-limits`, most gets and scans accept few bytes, and ask again after *too_large*.
 // With `--dumps`, complete dumps are compared with the acknowledged writes (sim_dumper.h).
 // With `--no-thresholds`, no seed lowers those of libkv/base/thresholds.h.
 // `--overlaps` demands that the purges of two leaders have overlapped. Prints what was violated and
@@ -32,7 +33,7 @@ struct Options {
   uint64_t seeds = 1;
   double seconds = 30;
   bool faults = true, twice = false, trace = false, stop = false, moves = false, overlaps = false;
-  bool routes = false, dumps = false, draws_thresholds = true;
+  bool routes = false, dumps = false, limits_replies = false, draws_thresholds = true;
   const kv::SimWorld* world = nullptr;
   std::string watched, only;
 };
@@ -64,7 +65,7 @@ int usage(const char* what) {
       "kv_sim: %s\nusage: kv_sim --seed S [--seeds N] [--hours H] [--seconds T] "
       "[--no-faults] [--twice] [--trace]\n"
       "       [--only CLASS,…] [--world NAME] [--moves] [--stop] [--watch KEY] [--overlaps]\n"
-      "       [--routes] [--dumps] [--no-thresholds]\n",
+      "       [--routes] [--dumps] [--reply-limits] [--no-thresholds]\n",
       what);
   return 64;
 }
@@ -82,6 +83,8 @@ bool parse(int argc, char** argv, Options* options) {
       options->moves = true;
     } else if (name == "--routes") {
       options->routes = true;
+    } else if (name == "--reply-limits") {
+      options->limits_replies = true;
     } else if (name == "--dumps") {
       options->dumps = true;
     } else if (name == "--no-thresholds") {
@@ -156,6 +159,7 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
   run.world = options.world;
   run.moves = options.moves;
   run.routes = options.routes;
+  run.limits_replies = options.limits_replies;
   run.dumps = options.dumps;
   run.draws_thresholds = options.draws_thresholds;
   run.stop = options.stop;
@@ -183,7 +187,8 @@ void run_one(uint64_t seed, const Options& options, Totals* totals) {
         options.faults ? "" : " --no-faults", options.only.empty() ? "" : " --only ",
         options.only.c_str(), options.world == nullptr ? "" : " --world ",
         options.world == nullptr ? "" : options.world->name, options.moves ? " --moves" : "",
-        (std::string(options.routes ? " --routes" : "") + (options.dumps ? " --dumps" : ""))
+        (std::string(options.routes ? " --routes" : "") + (options.dumps ? " --dumps" : "") +
+         (options.limits_replies ? " --reply-limits" : ""))
             .c_str(),
         options.draws_thresholds ? "" : " --no-thresholds");
   std::fflush(stdout);

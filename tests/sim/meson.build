@@ -114,6 +114,9 @@ runs += [['routes', 1, 6, 40, 20, ['--routes', '--moves']], ['routes-twice', 1, 
 foreach world : ['retries', 'pauses', 'transactions', 'groups', 'mistakes']
   runs += [['routes-' + world, 1, 2, 15, 10, ['--world', world, '--routes']]]
 endforeach
+foreach world : ['any', 'strict', 'registers', 'intents', 'groups', 'commands']
+  runs += [['reply-limits-' + world, 1, 2, 30, 10, ['--world', world, '--reply-limits']]]
+endforeach
 # A wiped replica has caught up, and counts for sloppy reads while it refills.
 runs += [['caught-up', 82, 2, 2, 1, ['--world', 'outages']]]
 # A coordinator whose rate limit ends would get the reads of all clients.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libkv/base/formatted.h"
+#include "libkv/wire/request_cost.h"
 #include "tests/kit/filler.h"
 #include "tests/sim/sim_command.h"
 
@@ -30,6 +32,13 @@ std::string change_in(const ClientReply& reply) {
         return has_failed ? done.detail : std::string();
       },
       reply);
+}
+
+/// Returns the `reply_bytes_max` of a get or scan, and null for other requests.
+uint64_t* reply_limit_in(ClientMessage& message) {
+  if (auto* get = std::get_if<msg::ClientGet>(&message)) return &get->reply_bytes_max;
+  auto* scan = std::get_if<msg::ClientScan>(&message);
+  return scan != nullptr ? &scan->reply_bytes_max : nullptr;
 }
 
 }  // namespace
@@ -295,6 +304,35 @@ void SimClient::begin(ClientMessage message, Instant now) {
         if (m.time_left == Duration::zero()) m.time_left = kTimeLeft;
       },
       message);
+  if (uint64_t* limit = reply_limit_in(message); limit != nullptr && options_.limits_replies)
+    *limit = random_.below(uint64_t{2} << random_.below(13));
+  start(std::move(message), now);
+}
+
+/// Checks a read's reply against its limit. After *too_large*, it sends the read again with the
+/// size that it needs, and returns true.
+bool SimClient::asks_again(const ClientReply& reply, Instant now) {
+  uint64_t* const limit = reply_limit_in(message_);
+  if (limit == nullptr) return false;
+  const auto [answer, needed] = std::visit(
+      [](const auto& done) -> std::pair<Answer, uint64_t> {
+        if constexpr (requires { done.needed_bytes; }) return {done.answer, done.needed_bytes};
+        return {done.answer, 0};
+      },
+      reply);
+  if (const size_t bytes = served_bytes(reply).value_or(0); *limit != 0 && bytes > *limit)
+    cluster_.history().violation(
+        formatted("a reply has {} bytes, but only {} were accepted", bytes, *limit));
+  if (answer != Answer::too_large) return false;
+  if (*limit == 0 || needed <= *limit)
+    cluster_.history().violation(
+        formatted("a reply of {} bytes was refused at a limit of {}", needed, *limit));
+  *limit = needed;
+  start(message_, now);
+  return true;
+}
+
+void SimClient::start(ClientMessage message, Instant now) {
   message_ = message;
   if (options_.command != nullptr) {
     awaits_command_ = true;
@@ -336,6 +374,7 @@ void SimClient::over(const ClientReply& reply, Instant now) {
   request_.reset();
   awaits_command_ = false;
   wake_ = Instant::max();
+  if (asks_again(reply, now)) return;
   if (options_.only_pauses) {
     if (const std::string change = change_in(reply); !change.empty())
       cluster_.history().violation("a short pause changed a result: " + change);

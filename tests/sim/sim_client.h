@@ -46,6 +46,7 @@ struct SimClientOptions {
   double huge_values = 0;  ///< The share of values that have over 64 KiB.
   Duration ttl_max = 30s;
   SimCommand* command = nullptr;  ///< If set, its Client carries the requests.
+  bool limits_replies = false;    ///< Most of its gets and scans set `reply_bytes_max`.
 };
 
 class SimClient final : public LoopHandler {
@@ -90,6 +91,8 @@ class SimClient final : public LoopHandler {
   void begin_get(const SimKeyspace& keyspace, unsigned number, Instant now);
   void begin_scan(const SimKeyspace& keyspace, Instant now);
   void begin(ClientMessage message, Instant now);
+  void start(ClientMessage message, Instant now);
+  bool asks_again(const ClientReply& reply, Instant now);
   void on_reply(const ClientReply& reply);
   void perform(ClientActions actions, Instant now);
   void over(const ClientReply& reply, Instant now);

@@ -203,6 +203,7 @@ void SimRun::make_clients() {
     options.expiries = world_.expiries;
     options.keyspace = world_.keyspace;
     options.routes = options_.routes;
+    options.limits_replies = options_.limits_replies;
     options.sets_deadlines = world_.sets_deadlines;
     options.extension = world_.extension;
     options.only_pauses = world_.only_pauses;

@@ -13,10 +13,11 @@ namespace kv {
 
 struct SimRunOptions {
   uint64_t seed = 1;
-  Duration time = 60s;  ///< Of faults and clients.
-  bool moves = false;   ///< Members come and go, whatever the world.
-  bool routes = false;  ///< Clients learn the ring.
-  bool dumps = false;   ///< All keyspaces are dumped, whatever the world.
+  Duration time = 60s;          ///< Of faults and clients.
+  bool moves = false;           ///< Members come and go, whatever the world.
+  bool routes = false;          ///< Clients learn the ring.
+  bool limits_replies = false;  ///< See SimClientOptions.
+  bool dumps = false;           ///< All keyspaces are dumped, whatever the world.
   bool faults = true;
   bool draws_thresholds = true;  ///< If not, they have the values of production.
   bool trace = false;
