@@ -6,6 +6,8 @@
 //
 // The memory of writes is bounded here. A task learns the size of its write only after its read. If
 // that does not fit, it forgets what it has read, and starts again once the memory is set aside.
+// No limit on the read can replace this, because a short command such as SETRANGE can make a large
+// value. Without it, a hundred such commands take 99 MiB instead of 18, at a memory of 8 MiB.
 //
 // Pure. Not thread-safe.
 #pragma once
