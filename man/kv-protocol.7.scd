@@ -188,6 +188,9 @@ report           any tree of nil, boolean, integer, 64-bit float, str, array, an
 |  18
 :  stale\_round
 :  The record was read before a purge that the receiver has completed.
+|  19
+:  too\_large
+:  The reply would exceed the request's _reply\_bytes\_max_.
 
 Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write.
 
@@ -216,21 +219,21 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
 
 18 ClientGet    id u64, time_left duration, keyspace text, key bytes, r u8, strict bool
                 {, handed_on bool, takes_word bool, traced u64, until duration, clock u64,
-                queued duration, timeout duration}
+                queued duration, timeout duration, reply_bytes_max u64}
 19 GetDone      id u64, answer, detail text, epoch u64, replicas u8, needed u8,
-                record record {, fallbacks u8, hides_equal bool}
+                record record {, fallbacks u8, hides_equal bool, needed_bytes u64}
 
 20 ClientScan   id u64, time_left duration, keyspace text, from bytes, to bytes,
                 reverse bool, keys_only bool, records_max u32, r u8, strict bool
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
                 watch watch_ask, span span, until duration, clock u64, queued duration,
                 intents u8, reads_values_once bool, timeout duration, coverage u8,
-                shows_equal bool}
+                shows_equal bool, reply_bytes_max u64}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
                 watch watch_news, partitions u32, span span, intents intent_news,
-                coverage u8, has_ttl bool}
+                coverage u8, has_ttl bool, needed_bytes u64}
 
 22 Underway     id u64, time duration
 23 Traced       id u64, took duration,
@@ -259,6 +262,11 @@ and refilling replicas that counted towards W. _fallbacks_ in *GetDone* is the s
 
 *ClientGet* is answered _ok_ with one or more siblings, or _not\_found_ with none. To resolve siblings, put the merged value with
 _mode_ 1 and the record's context. A deleted key also has a context, with which a put replaces the tombstone.
+
+A nonzero _reply\_bytes\_max_ limits the values of a get, or the keys and values of a scan's page. A get that may exceed it is
+answered _too\_large_, even if its values turn out to have expired; ask again with _needed\_bytes_. A page ends before a record that
+does not fit, and _needed\_bytes_ is that record's size. If it is the first record, the answer is _too\_large_. A watch ignores the
+limit, and during a rolling upgrade a larger reply may still arrive.
 
 In a cp keyspace, _condition_ is 0 for none, 1 if the key must be absent, 2 if it must be present, and 3 if its version must be
 _version_. A failed condition is answered _conflict_. A key's version is the only put id in its context, and _mode_ 1 with that

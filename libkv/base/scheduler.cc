@@ -20,14 +20,10 @@ bool Wait::await_ready() const {
   return timer_->first <= scheduler_.now();
 }
 
-void Wait::postpone(Instant deadline) {
-  if (timer_->first != kWoken && timer_->first < deadline) move_to(deadline);
-}
-
-void Wait::move_to(Instant time) {
-  if (timer_->first == time) return;
+void Wait::wake() {
+  if (timer_->first == kWoken) return;
   auto timer = scheduler_.timers_.extract(timer_);
-  timer.key() = time;
+  timer.key() = kWoken;
   timer_ = scheduler_.timers_.insert(std::move(timer));
 }
 

@@ -26,9 +26,7 @@ class [[nodiscard]] Wait {
   ~Wait();
 
   /// Ends the wait. The task resumes when its scheduler runs, and never within this call.
-  void wake() { move_to(kWoken); }
-  /// Does nothing if the deadline is later already, or if the wait was woken.
-  void postpone(Instant deadline);
+  void wake();
 
   bool await_ready() const;
   void await_suspend(std::coroutine_handle<> task) { task_ = task; }
@@ -39,8 +37,6 @@ class [[nodiscard]] Wait {
   friend Scheduler;
   friend Signal;
   static constexpr Instant kWoken = Instant::min();
-
-  void move_to(Instant time);
 
   Scheduler& scheduler_;
   Signal* signal_;

@@ -69,7 +69,6 @@ void TreeAnswers::on(Asker asker, const msg::TreeLeaves& request, Instant) {
   }
   told.refilling = is_refilling(request.partition);
   told.in_doubt = core_.partitions.in_doubt;
-  told.streams = told.copies_tables = true;
   told.keys = tree->keys();
   answer_when_durable(asker, request, std::move(told));
 }
