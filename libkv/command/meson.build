@@ -19,6 +19,7 @@ room_sources += files(
   'bulk/unordered_scan.cc',
   'context_file.cc',
   'filter.cc',
+  'keys/bulk_loader.cc',
   'keys/bulk_put.cc',
   'keys/condition.cc',
   'keys/decimal_sum.cc',

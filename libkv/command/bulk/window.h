@@ -37,11 +37,6 @@ class Window {
     pipeline_->expect_more(false);
     while (!empty() && !is_readable(descriptor)) turn(1s, descriptor);
   }
-  /// Waits for the outcomes of all writes of this key.
-  void finish_writes_of(BytesView key) {
-    pipeline_->expect_more(false);
-    while (pipeline_->has_write_of(key)) turn(100ms);
-  }
   /// Gives this outcome to all requests that have not been sent.
   void refuse_rest(Answer answer, std::string detail) {
     pipeline_->refuse_rest(answer, std::move(detail));

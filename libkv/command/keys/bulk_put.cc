@@ -5,17 +5,13 @@
 #include <utility>
 
 #include "libkv/base/hash.h"
-#include "libkv/base/shared_copies.h"
 #include "libkv/cli/progress.h"
 #include "libkv/cli/units.h"
-#include "libkv/codec/context_codec.h"
 #include "libkv/command/bulk/interruption.h"
 #include "libkv/command/bulk/rejects_file.h"
 #include "libkv/command/bulk/resume_file.h"
-#include "libkv/command/bulk/window.h"
-#include "libkv/command/keys/record_fields.h"
+#include "libkv/command/keys/bulk_loader.h"
 #include "libkv/command/outcome.h"
-#include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
 
 namespace kv {
@@ -25,20 +21,21 @@ namespace {
 constexpr uint64_t kMessagesMax = 10;
 /// While no coordinator has answered, one more is asked after so many records.
 constexpr uint64_t kRecordsPerProbe = 2048;
+constexpr uint64_t kRecordsPerTurn = 64;
 
-/// What is kept of a record until its outcome is known: shared with the request under way.
-struct Sent {
-  uint64_t place;
-  SharedBytes key;
-  SharedBytes value;
-  std::optional<std::string> context, source, ttl, expiry;
-  bool has_null_expiry;
-  PutMode mode = PutMode::sibling;  ///< Of its put, once its fields have been accepted.
-};
-
-/// Copies a field that the reader will overwrite.
-std::optional<std::string> owned(const std::optional<BytesView>& text) {
-  return text ? std::optional<std::string>(*text) : std::nullopt;
+BulkLoader::Options loader_options(const Session& session, const BulkPutOptions& options) {
+  msg::ClientPut put = session.request<msg::ClientPut>();
+  put.tombstone = options.tombstones;
+  set_expiry(options.expiry, &put);
+  put.w = options.w;
+  put.strict = options.strict;
+  put.mode = options.mode;
+  options.condition.set_on(&put);
+  if (options.context) {
+    put.mode = PutMode::over_context;
+    put.context = *options.context;
+  }
+  return {std::move(put), options.keeps_expiry};
 }
 
 /// Returns null unless the line is likely to come from a command that prints more than keys.
@@ -85,7 +82,7 @@ class LoadInput final : public ByteSource {
   std::optional<Instant> slow_at_;
 };
 
-class BulkPut {
+class BulkPut final : private BulkLoader::Owner {
  public:
   BulkPut(Session& session, RecordReader& reader, const BulkPutOptions& options,
           const Messages& messages)
@@ -93,8 +90,7 @@ class BulkPut {
         reader_(reader),
         options_(options),
         messages_(messages),
-        window_(session.client(),
-                [this](const Sent& sent, const ClientReply& reply) { take(sent, reply); }),
+        loader_(session.client(), loader_options(session, options), *this),
         began_(session.clock().now()) {}
 
   Result<BulkPutFigures> run() {
@@ -104,7 +100,7 @@ class BulkPut {
     if (resume_) defer_stop_signals();
     Status read = read_all();
     // Records are sent out of order, so the position is exact only if all that were read are done.
-    window_.finish();
+    finish();
     if (is_interrupted()) return suspend();
     if (read) read = check_length();
     note(close_files(read.has_value()));
@@ -115,11 +111,22 @@ class BulkPut {
   }
 
   void work_until_readable(int input) {
-    window_.work_until_readable(input);
+    while (!is_readable(input) && !loader_.is_settled()) turn(1s, input);
     if (resume_) note(resume_->save_if_idle(input));
   }
 
  private:
+  void turn(Duration limit, int descriptor = -1) {
+    // Another user of the client may have received replies in its own turns.
+    if (loader_.take_replies()) limit = {};
+    session_.client().turn(limit, descriptor);
+    loader_.take_replies();
+  }
+
+  void finish() {
+    while (!loader_.is_settled()) turn(100ms);
+  }
+
   Status open_files() {
     if (options_.resume && options_.rejects)
       for (const char* suffix : {"", RejectsFile::kPartialSuffix, RejectsFile::kOldSuffix})
@@ -185,7 +192,9 @@ class BulkPut {
       } else if (const char* why = options_.refuses_pairs ? why_not_a_key(pair->key) : nullptr) {
         refuse_malformed({reader_.place(), why, std::string(pair->key)});
       } else {
-        send(*pair);
+        loader_.add(*pair, reader_.place());
+        while (!loader_.has_room()) turn(100ms);
+        if (figures_.read % kRecordsPerTurn == 0) turn({});
       }
       // A rejects file takes all of the input, which may be a pipe that cannot be read again.
       if (lacks_keyspace_ && !rejects_) return {};
@@ -195,15 +204,14 @@ class BulkPut {
     return {};
   }
 
-  void skip(KeyValue record) {
-    const std::string source = source_for_retry(record.source.value_or(""), fields_.skip(record));
-    if (record.source) record.source = source;
-    if (rejects_) rejects_->on_skipped(reader_.place(), record);
+  void skip(const KeyValue& record) {
+    const KeyValue skipped = loader_.skip(record);
+    if (rejects_) rejects_->on_skipped(reader_.place(), skipped);
   }
 
   void refuse_malformed(const BadRecord& bad) {
     // In its place among the others, so that --resume counts it once they are settled.
-    window_.finish();
+    finish();
     reject(reader_.place_text(bad.place), bad.reason, ExitCode::usage);
     keep(bad.place, nullptr, rejects_line(bad));
     settled();
@@ -220,18 +228,18 @@ class BulkPut {
   }
 
   /// In an outage, one request fails many records.
-  Status learn_cluster() {
-    if (!session_.client().cluster().is_none()) return {};
+  Result<ClusterId> cluster() override {
+    if (const ClusterId known = session_.client().cluster(); !known.is_none()) return known;
     if (figures_.read >= next_probe_) {
       next_probe_ = figures_.read + kRecordsPerProbe;
-      const Result<ClusterId> cluster = session_.learn_cluster();
-      if (cluster) return {};
-      probe_error_ = cluster.error();
+      Result<ClusterId> learned = session_.learn_cluster();
+      if (learned) return learned;
+      probe_error_ = learned.error();
     }
     return fail(probe_error_);
   }
 
-  WallTime cluster_time_at_start() {
+  WallTime began() override {
     if (!began_at_) {
       const WallTime now = session_.cluster_time();
       began_at_ =
@@ -240,67 +248,31 @@ class BulkPut {
     return *began_at_;
   }
 
-  /// Errors: invalid (one of the record's own fields is wrong), and those of learn_cluster().
-  Result<msg::ClientPut> compose_put(Sent& sent, const KeyValue& record) {
-    msg::ClientPut put = session_.request<msg::ClientPut>();
-    put.key = sent.key;
-    put.value = sent.value;
-    put.tombstone = options_.tombstones;
-    set_expiry(options_.expiry, &put);
-    put.w = options_.w;
-    put.strict = options_.strict;
-    put.mode = options_.mode;
-    options_.condition.set_on(&put);
-    if (options_.context) {
-      put.mode = PutMode::over_context;
-      put.context = *options_.context;
-    }
-    const Status knows_cluster = record.source ? learn_cluster() : Status();
-    KV_TRY(fields_.apply(record, session_.client().cluster(), &put));
-    sent.mode = put.mode;
-    KV_TRY(knows_cluster);
-    return put;
+  bool keeps_rejects() const override { return rejects_ != nullptr; }
+  bool will_replace(BytesView key) const override { return rejects_->will_replace(key); }
+
+  void on_stored(const BulkLoader::Item& item) override {
+    ++figures_.stored;
+    if (rejects_) note_rejects(rejects_->on_stored(item.place, item.record(), item.mode));
+    settled();
   }
 
-  void send(const KeyValue& record) {
-    Sent sent{reader_.place(),       copies_.copy_of(record.key), copies_.copy_of(record.value),
-              owned(record.context), owned(record.source),        owned(record.ttl),
-              owned(record.expiry),  record.has_null_expiry};
-    Result<msg::ClientPut> put = compose_put(sent, record);
-    if (!put) {
-      window_.finish();
-      refuse(sent, put.error().what, exit_code_of(put.error().kind));
-      return settled();
-    }
-    if (sent.mode == PutMode::sibling && options_.mode != PutMode::sibling && rejects_) {
-      window_.finish_writes_of(record.key);
-      if (rejects_->will_replace(record.key)) {
-        window_.finish();
-        refuse(sent, kBehindRejectText,
-               figures_.code == ExitCode::done ? ExitCode::usage : figures_.code);
-        return settled();
-      }
-    }
-    window_.add(std::move(sent), std::move(*put));
-  }
-
-  void take(const Sent& sent, const ClientReply& reply) {
-    const auto& done = std::get<msg::PutDone>(reply);
-    if (done.answer == Answer::ok) {
-      ++figures_.stored;
-      if (rejects_)
-        note_rejects(rejects_->on_stored(sent.place,
-                                         {.key = sent.key.view(),
-                                          .value = sent.value.view(),
-                                          .context = sent.context,
-                                          .source = sent.source},
-                                         sent.mode));
-    } else {
-      const Error error = error_of_change(done.answer, done.detail);
-      const ExitCode code = exit_code_of(error.kind);
-      if (lacks_keyspace(done.answer, done.detail)) tell_missing_keyspace(error);
-      refuse(sent, std::string(to_string(error.kind)) + ": " + error.what, code);
-    }
+  void on_rejected(const BulkLoader::Item& item, const BulkLoader::Rejection& rejection) override {
+    using Cause = BulkLoader::Rejection::Cause;
+    const auto& [cause, error] = rejection;
+    if (cause == Cause::missing_keyspace) tell_missing_keyspace(error);
+    const bool is_answer = cause != Cause::no_put && cause != Cause::earlier_reject;
+    const std::string reason =
+        is_answer ? std::string(to_string(error.kind)) + ": " + error.what : error.what;
+    const bool inherits_code = cause == Cause::earlier_reject && figures_.code != ExitCode::done;
+    const ExitCode code = inherits_code ? figures_.code : exit_code_of(error.kind);
+    reject(options_.names_keys ? printable(item.key.view()) : reader_.place_text(item.place),
+           reason, code);
+    // The record itself is not at fault, so --resume must retry it.
+    if (code == ExitCode::unavailable || code == ExitCode::unknown || code == ExitCode::denied)
+      is_stuck_ = true;
+    const KeyValue record = loader_.for_retry(item.record(), item.replaces());
+    keep(item.place, &record, rejects_line({item.place, reason, record, options_.tombstones}));
     settled();
   }
 
@@ -317,34 +289,6 @@ class BulkPut {
   void settled() {
     if (!resume_ || is_stuck_) return;
     if (const Status status = resume_->settle_one(); !status) note(status);
-  }
-
-  void refuse(const Sent& sent, const std::string& reason, ExitCode code) {
-    reject(options_.names_keys ? printable(sent.key.view()) : reader_.place_text(sent.place),
-           reason, code);
-    // The record itself is not at fault, so --resume must retry it.
-    if (code == ExitCode::unavailable || code == ExitCode::unknown || code == ExitCode::denied)
-      is_stuck_ = true;
-    KeyValue record{sent.key.view(), sent.value.view()};
-    // The record carries the context and the ttl that applied to it, also if they were options.
-    const std::string option_context = options_.context ? context_to_text(*options_.context) : "";
-    if (options_.context) record.context = option_context;
-    if (sent.context) record.context = *sent.context;
-    const std::string source =
-        source_for_retry(sent.source.value_or(""), sent.mode == PutMode::over_what_is_there);
-    if (sent.source) record.source = source;
-    const std::string option_ttl = std::to_string(std::chrono::ceil<std::chrono::milliseconds>(
-                                                      carried_ttl(options_.expiry.ttl))
-                                                      .count()) +
-                                   "ms";
-    const bool has_own_expiry = options_.keeps_expiry && (sent.expiry || sent.has_null_expiry);
-    if (options_.expiry.ttl && !has_own_expiry) record.ttl = option_ttl;
-    if (!options_.expiry.never) {
-      if (sent.ttl) record.ttl = *sent.ttl;
-      if (sent.expiry) record.expiry = *sent.expiry;
-      record.has_null_expiry = sent.has_null_expiry;
-    }
-    keep(sent.place, &record, rejects_line({sent.place, reason, record, options_.tombstones}));
   }
 
   void keep(uint64_t place, const KeyValue* record, const std::string& line) {
@@ -385,11 +329,9 @@ class BulkPut {
   RecordReader& reader_;
   const BulkPutOptions& options_;
   const Messages& messages_;
-  SharedCopies copies_;
-  Window<Sent> window_;
+  BulkLoader loader_;
   std::unique_ptr<ResumeFile> resume_;
   std::unique_ptr<RejectsFile> rejects_;
-  RecordFields fields_{options_.keeps_expiry, [this] { return cluster_time_at_start(); }};
   std::optional<WallTime> began_at_;
   uint64_t next_probe_ = 0;  ///< The number of the record at which the cluster is asked again.
   Error probe_error_;

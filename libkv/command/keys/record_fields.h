@@ -1,5 +1,5 @@
-// Applies the fields of a stream's records to their puts: context, source, ttl and expiry. kv-put,
-// kv-del and kv-http's bulk load share it. Pure. Not thread-safe.
+// Applies the fields of a stream's records to their puts: context, source, ttl and expiry. Pure.
+// Not thread-safe.
 #pragma once
 
 #include <functional>
