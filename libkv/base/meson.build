@@ -33,6 +33,8 @@ separate_sources += files(
 )
 # Only programs that format text then link the formatters.
 separate_sources += files('formatted.cc')
+# Only kv-http links it.
+separate_sources += files('memory_budget.cc')
 # A changed threshold then recompiles nothing else.
 separate_sources += files('thresholds.cc')
 separate_sources += uring.found() ? files('uring_read_ring.cc') : files('no_read_ring.cc')

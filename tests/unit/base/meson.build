@@ -3,6 +3,7 @@ unit_tests += {'base': files(
   'histogram_test.cc',
   'inline_vector_test.cc',
   'lane_tasks_test.cc',
+  'memory_budget_test.cc',
   'memory_limit_test.cc',
   'processor_use_test.cc',
   'posix_file_system_test.cc',
