@@ -150,9 +150,9 @@ lines, and the status is one of these:
 *504*
 	Some lines could not be stored, or their outcome is unknown. The others were stored.
 
-The body has the rejected lines as *kv-put --rejects* writes them, and _reason_ begins with _unknown_ if a line may have been
-stored. Post that body to retry them, in parts if it is too large; a line is left out if a later one has replaced its key. Correct a
-malformed line in the original file.
+The body has the rejected lines as *kv-put --rejects* writes them, with the _ttl_ that applied to them. Their _reason_ begins with
+_unknown_ if a line may have been stored. Post that body with the same parameters to retry them, in parts if it is too large; a line
+is left out if a later one has replaced its key. Correct a malformed line in the original file.
 
 kv-http rejects the remaining lines without sending them if it is stopped, or if all writes have failed for _client.timeout_ and
 the next writes fail too. An error of the whole request, such as an empty body, is reported as for a PUT.
@@ -376,9 +376,11 @@ body is over 8 MiB too large, the connection is closed.
 At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
 occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.
 
+Scans, watches and *?get* pause while their client does not read. If _http.memory_ is short, pages, *?get* and reads of large values
+wait, and kv-http closes the connections of clients that read slowly. A value is served even if it is larger than _http.memory_.
+
 New requests get 503 before _http.memory_ is used up, so that _/health_ and _/metrics_ still work. Above that limit, kv-http answers
 the largest unfinished upload with 503, or closes the connection that holds the most. A write that is under way is never cut off.
-Scans, watches and *?get* pause while their client does not read.
 
 # OPERATION
 

@@ -2,6 +2,7 @@
 // answers. Either may outlive the other's interest in it. Pure; not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -67,10 +68,9 @@ class HttpExchange {
     if (!is_closed_) unsent_ = unsent_.empty() ? std::move(bytes) : std::move(unsent_) + bytes;
     notify();
   }
-  /// States the memory of the data that the handler has yet to write. The server counts it.
-  void set_source_bytes(size_t bytes) {
-    if (std::exchange(source_bytes_, bytes) != bytes) notify();
-  }
+  /// States how much of the unsent response the handler has reserved memory for. The server counts
+  /// only the rest.
+  void set_leased_bytes(size_t bytes) { leased_bytes_ = bytes; }
   /// A stream that is not whole ends without its last chunk, which clients report as an error.
   void finish(bool is_whole) {
     stream_ = is_whole ? Stream::finished : Stream::broken;
@@ -78,6 +78,12 @@ class HttpExchange {
   }
   size_t unsent_bytes() const { return unsent_.size() - sent_; }
   bool is_closed() const { return is_closed_; }
+  /// Returns true if the connection can take no more until its client reads.
+  bool is_blocked() const { return !is_closed_ && check_blocked && check_blocked(); }
+  /// Closes the connection, and logs the reason.
+  void drop(const char* why) const {
+    if (!is_closed_ && on_drop) on_drop(why);
+  }
   /// Is called when the last unsent byte has left, and when the exchange is closed.
   std::function<void()> on_progress;
 
@@ -94,8 +100,8 @@ class HttpExchange {
     return count;
   }
   size_t held_bytes() const {
-    return request.body.capacity() + source_bytes_ + unsent_.size() +
-           (response_ ? response_->body.size() : 0);
+    const size_t output = unsent_.size() + (response_ ? response_->body.size() : 0);
+    return request.body.capacity() + output - std::min(output, leased_bytes_);
   }
   void close() {
     is_closed_ = true;
@@ -103,8 +109,10 @@ class HttpExchange {
     drop_unsent();
     if (on_progress) std::exchange(on_progress, nullptr)();
   }
-  /// Is called when there is something new to send, or to count.
+  /// Is called when there is something new to send.
   std::function<void()> on_output;
+  std::function<bool()> check_blocked;
+  std::function<void(const char* why)> on_drop;
 
  private:
   void start(HttpResponse response, Stream stream) {
@@ -124,7 +132,7 @@ class HttpExchange {
   std::optional<HttpResponse> response_;
   Stream stream_ = Stream::none;
   std::string unsent_;
-  size_t sent_ = 0, source_bytes_ = 0;
+  size_t sent_ = 0, leased_bytes_ = 0;
   bool is_closed_ = false;
 };
 

@@ -104,7 +104,7 @@ class MicroServer final : public HttpServer {
   void also_wait_for(int descriptor, std::function<void()> ready) override;
   void serve() override;
   bool has_work() const override;
-  bool is_over_memory() const override { return held_bytes_ > held_bytes_max(); }
+  size_t held_bytes() const override { return held_bytes_; }
   void use_certificate(std::shared_ptr<const TlsCertificate> certificate) override {
     if (certificates_.empty() || certificates_.back() != certificate)
       certificates_.push_back(std::move(certificate));
@@ -269,7 +269,7 @@ void MicroServer::free_memory() {
     const bool reads = connection.exchange->request.reads() || connection.exchange->only_reads;
     return is_under_way && !reads ? 0 : connection.held_bytes;
   };
-  while (is_over_memory()) {
+  while (held_bytes_ > held_bytes_max()) {
     const auto largest = std::ranges::max_element(connections_, {}, droppable_bytes);
     if (droppable_bytes(*largest) == 0) return;
     if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
@@ -550,6 +550,11 @@ MHD_Result MicroServer::handle(Connection& connection) {
   exchange.on_output = [this, &connection] {
     connection.exchange->response() ? resume(connection) : count_memory(connection);
   };
+  exchange.check_blocked = [&connection] {
+    pollfd writable{connection.socket, POLLOUT, 0};
+    return ::poll(&writable, 1, 0) == 0;
+  };
+  exchange.on_drop = [this, &connection](const char* why) { drop(connection, why); };
   if (exchange.response()) return send_response(connection);
   // If it were suspended now, libmicrohttpd would read once more when it is resumed, and drop the
   // response of a client that has closed its sending side. It calls again in its next run.

@@ -55,8 +55,8 @@ class HttpServer {
   virtual void serve() = 0;
   /// True if serve() is due without new input.
   virtual bool has_work() const = 0;
-  /// True if the connections hold more than the limit. serve() then sends or drops some of it.
-  virtual bool is_over_memory() const = 0;
+  /// Returns the memory of the bodies and responses, without what the handler has leased.
+  virtual size_t held_bytes() const = 0;
 
   /// Presents this certificate to new connections. REQUIRES: the server was started with one.
   virtual void use_certificate(std::shared_ptr<const TlsCertificate> certificate) = 0;

@@ -453,3 +453,18 @@ reload_with() {
   expect 200 '/v1/default/?prefix'
   kv-scan --jsonl | cmp - body
 }
+
+# bats test_tags=floods
+@test "under a random mix of fast and slow readers the gateway stays within its memory, and serves the fast ones" {
+  local seed=${KV_MIX_SEED:-1} idle
+  echo "KV_MIX_SEED=$seed"
+  start_cluster 3 --partitions 4
+  start_http http 30s 'memory = "32MiB"'
+  put 204 /v1/default/first 1
+  idle=$(peak_mib http)
+  run_script http/mix.py "$port" "$seed" 30
+  echo "idle: $idle MiB, peak: $(peak_mib http) MiB"
+  (($(peak_mib http) <= idle + 32))
+  # Otherwise the slow readers have never used up the memory.
+  grep -q 'connection_dropped.*it reads slowly' http.log
+}

@@ -304,3 +304,51 @@ END
   assert_equal "$(grep -c '"raw"' <&7)" 100000
   post 204 "/v1/$ap/" one
 }
+
+@test "a value whose text is larger than the gateway's memory is served in every form" {
+  use_http 1 'memory = "1MiB"'
+  head -c 1048576 /dev/zero | tee zeros | kv-put large
+  kv-scan --jsonl >wanted
+  expect 200 "/v1/$ap/large"
+  cmp body zeros
+  local path
+  for path in '?prefix' '?cursor'; do
+    expect 200 "/v1/$ap/$path"
+    cmp body wanted
+  done
+  expect 200 "/v1/$ap/large?siblings"
+  kv-get --siblings large | cmp - body
+  echo '{"key":"large"}' >one
+  post 200 "/v1/$ap/?get" one
+  kv-get --jsonl - <one | cmp - body
+  watch_into events "/v1/$ap/large?watch"
+  head -n 1 events | jq -c '{key, value}' | cmp - wanted
+}
+
+@test "kv-put and a bulk load keep the same rejects, whose retry loses no sibling and no time to live" {
+  use_http 1
+  kv-put from a && kv-put --sibling from b && kv-put to old
+  kv-get --siblings from | jq -c '.key = "to"' >copied
+  # The cluster refuses the first sibling, which is too large.
+  { head -n 1 copied | jq -c '.value *= 2000000' && tail -n 1 copied; } >lines
+  export KV_VALUE_BYTES_MAX=4MiB
+  start_http generous 30s
+  post 422 "/v1/$ap/?ttl=1h" lines
+  assert_exit 2 kv-put --jsonl --ttl 1h --rejects rejects <lines
+  assert_equal "$(kv-get to) $(jq -r .ttl body | xargs)" 'old 3600000ms 3600000ms'
+  cmp <(jq -c 'del(.reason)' body) <(jq -c 'del(.reason)' rejects)
+  jq -c '.value |= .[:1]' body >corrected
+  post 204 "/v1/$ap/" corrected
+  assert_equal "$(kv-get --siblings to | jq -r 'select(.expiry) | .value' | sort | xargs)" 'a b'
+
+  # Without a rejects file, the second sibling would be lost unless it were stored.
+  kv-put to old
+  assert_exit 2 kv-put --jsonl <lines
+  assert_equal "$(kv-get --siblings to | jq -r .value | sort | xargs)" "$(tail -n 1 copied | jq -r .value) old"
+
+  # A retry without the option must not let the value expire.
+  echo '{"key":"k","value":"v","context":"junk","ttl":"1s"}' >expiring
+  post 422 "/v1/$ap/?no-expiry" expiring
+  assert_exit 2 kv-put --jsonl --no-expiry --rejects rejects <expiring
+  assert_equal "$(jq .ttl body rejects | xargs)" 'null null'
+}

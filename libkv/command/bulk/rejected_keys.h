@@ -29,18 +29,14 @@ struct RecordOutline {
   bool replaces = true;  ///< Its retry would replace the key's values, and not add to them.
 };
 
-/// The reason for rejecting a sibling if RejectedKeys::contains() its key.
-inline constexpr const char* kBehindRejectText =
-    "an earlier line of its key was rejected, and its retry would replace this one";
-
 /// A `Tag` tells the caller where it keeps a reject.
 template <typename Tag>
 class RejectedKeys {
  public:
   bool empty() const { return rejects_.empty(); }
-  /// Returns true if the retry of a reject will replace the values of this record's key.
-  bool contains(const RecordOutline& record) const {
-    const auto [first, end] = rejects_.equal_range(record.key);
+  /// Returns true if the retry of a reject will replace the values of this key.
+  bool will_replace(BytesView key) const {
+    const auto [first, end] = rejects_.equal_range(hash128(key));
     return std::any_of(first, end, [](const auto& each) { return each.second.replaces; });
   }
   void add(const RecordOutline& record, Tag tag) {

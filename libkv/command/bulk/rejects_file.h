@@ -43,7 +43,7 @@ class RejectsFile {
   /// Removes the lines that a stored record has made obsolete.
   Status on_stored(uint64_t place, const KeyValue& record, PutMode mode);
   /// Returns true if the retry of a line will replace this key's values.
-  bool will_replace(BytesView key) const { return by_key_.contains({{key, {}}, 0}); }
+  bool will_replace(BytesView key) const { return by_key_.will_replace(key); }
   /// Returns the number of lines that later records have made obsolete.
   uint64_t dropped() const { return dropped_; }
   Status sync();

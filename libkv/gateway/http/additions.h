@@ -3,14 +3,14 @@
 // is reported, and never repeated. Pure, apart from the link. Not thread-safe.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "libkv/client/contention.h"
+#include "libkv/base/scheduler.h"
+#include "libkv/base/task_group.h"
 #include "libkv/gateway/cluster_link.h"
 #include "libkv/gateway/http/route.h"
 
@@ -18,15 +18,13 @@ namespace kv::http {
 
 class Additions {
  public:
-  /// `link` must outlive it, and deliver no replies after its end.
-  Additions(ClusterLink& link, Duration timeout) : link_(link), timeout_(timeout) {}
+  /// `link` and `scheduler` must outlive it.
+  Additions(ClusterLink& link, Scheduler& scheduler, Duration timeout)
+      : link_(link), scheduler_(scheduler), timeout_(timeout) {}
 
   /// REQUIRES: the route is an addition.
   void begin(Route route, std::shared_ptr<HttpExchange> exchange);
-  /// Goes on with the keys whose pause is over.
-  void advance();
   bool is_idle() const { return queues_.empty(); }
-  Instant next_wake() const { return paused_.empty() ? Instant::max() : paused_.begin()->first; }
 
  private:
   struct Addition {
@@ -35,21 +33,18 @@ class Additions {
     Instant deadline;
     SharedBytes sum = {};
   };
-  struct Queue {
-    std::deque<Addition> waiting;
-    std::vector<Addition> batch;  ///< These arrived before the present get began.
-    WriteStreak streak;
-  };
-  using Queues = std::map<std::pair<std::string, std::string>, Queue>;
+  using Batch = std::vector<Addition>;
+  using Queues = std::map<std::pair<std::string, std::string>, Batch>;
 
-  void get(Queues::iterator entry);
-  void on_get(Queues::iterator entry, const msg::GetDone& got);
-  void on_put(Queues::iterator entry, const msg::PutDone& done);
+  Task<> serve_key(Queues::iterator queue);
+  void refuse_overdue(Batch* batch) const;
+  static msg::ClientPut add_up(const msg::GetDone& got, Batch* batch, Batch* waiting);
 
   ClusterLink& link_;
+  Scheduler& scheduler_;
   const Duration timeout_;
-  Queues queues_;  // By keyspace and key. Each is either paused or waits for the cluster.
-  std::multimap<Instant, Queues::iterator> paused_;
+  Queues queues_;  // The additions that wait, by keyspace and key. Each entry has a task.
+  TaskGroup tasks_;
 };
 
 }  // namespace kv::http

@@ -76,8 +76,8 @@ class HttpDaemon {
         settings_(std::move(settings)),
         link_(process.session, settings_.gateway.memory_bytes_max),
         credentials_(process.settings, "http", process.log),
-        additions_(link_, settings_.timeout),
-        streams_(link_, settings_.timeout, process.session.settings().value_bytes_max,
+        additions_(link_, scheduler_, settings_.timeout),
+        streams_(link_, scheduler_, settings_.timeout, process.session.settings().value_bytes_max,
                  system_entropy()),
         pages_(process, settings_.why_only_status.has_value(),
                [this](MetricsPage* page) { add_metrics(page); }) {}
@@ -98,6 +98,7 @@ class HttpDaemon {
   HttpSettings settings_;
   ClientLink link_;
   Credentials credentials_;
+  Scheduler scheduler_;
   Additions additions_;
   Streams streams_;
   ClusterPages pages_;
@@ -148,21 +149,18 @@ void HttpDaemon::run() {
   while (!may_exit()) {
     const Instant now = link_.now();
     const Instant wake =
-        std::clamp(std::min({streams_.next_wake(), additions_.next_wake(), pages_.next_wake()}),
+        std::clamp(std::min({scheduler_.next_wake(), streams_.next_wake(), pages_.next_wake()}),
                    now, now + 250ms);
     process_.session.client().turn(server_->has_work() ? Duration::zero() : wake - now,
                                    server_->descriptor());
     if (streams_.size() > 0) link_.set_clock_offset(*clock_offset.get());
     link_.hand_on_replies();
-    streams_.advance([this] {
-      if (!server_->is_over_memory()) return;
-      server_->serve();
-      trim_heap(link_.now());
-    });
-    additions_.advance();
+    streams_.set_other_bytes(link_.held_bytes() + server_->held_bytes());
+    scheduler_.run(link_.now());
     pages_.advance();
     credentials_.warn_if_invalid(process_.session.clock().wall());
     server_->serve();
+    streams_.drop_slow_readers(link_.now());
     trim_heap(now);
   }
 }
@@ -208,15 +206,8 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
   if (!route) return exchange->respond(std::move(route.error()));
   if (settings_.why_only_status && route->is_about_keys())
     return exchange->respond(text_response(403, *settings_.why_only_status));
+  scheduler_.set_now(link_.now());
   switch (route->kind) {
-    case Route::Kind::get: {
-      msg::ClientGet get = get_for(*route);
-      return link_.send(
-          std::move(get), [this, exchange, asked = std::move(*route)](const ClientReply& reply) {
-            exchange->respond(response_to_get(asked, exchange->request,
-                                              std::get<msg::GetDone>(reply), link_.cluster()));
-          });
-    }
     case Route::Kind::put:
     case Route::Kind::remove:
       return write_key(std::move(*route), exchange);
@@ -224,12 +215,13 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
       return additions_.begin(std::move(*route), exchange);
     case Route::Kind::transaction:
       return begin_transaction(*route, exchange, link_);
+    case Route::Kind::get:
     case Route::Kind::load:
     case Route::Kind::batch_get:
     case Route::Kind::batch_delete:
     case Route::Kind::scan:
     case Route::Kind::watch:
-      return streams_.begin(*route, exchange);
+      return streams_.begin(std::move(*route), exchange);
     case Route::Kind::file:
       return exchange->respond(file_response(*console_file(route->file)));
     default:
@@ -241,7 +233,7 @@ void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exc
   Result<msg::ClientPut> put = put_for(route, exchange->request);
   if (!put) return exchange->respond(error_response(put.error()));
   const SharedBytes value = put->value;
-  if (!link_.has_room_for(value.size()))
+  if (!link_.has_room_for(value.size() + streams_.held_bytes()))
     return exchange->respond(
         busy_response("the values that are being written are over http.memory; retry"));
   link_.send(std::move(*put),

@@ -3,8 +3,8 @@
 #include "libkv/base/hash.h"
 #include "libkv/base/hex.h"
 #include "libkv/cli/setting_text.h"
+#include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
-#include "libkv/command/keys/shown_record.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/missing_keyspace.h"
 #include "libkv/frontend/put_ttl.h"
@@ -55,18 +55,6 @@ HttpResponse key_error(const Route& route, Answer answer, const std::string& det
                                : std::string(to_string(error.kind)) + ": " + error.what;
   response.body = SharedBytes(printable(route.key.value_or("")) + ": " + what + "\n");
   return response;
-}
-
-HttpResponse siblings_response(const Route& route, const Record& record, ClusterId cluster) {
-  const KeyspaceName origin{cluster, route.keyspace};
-  StringSink lines;
-  RecordWriter writer(lines, RecordFormat::json_lines);
-  // JSON Lines can hold any record, and a string takes any write.
-  static_cast<void>(
-      show(route.key.value_or(""), record, {.siblings = true, .origin = &origin}, writer));
-  return {route.siblings ? 200u : 300u,
-          {{"Content-Type", kJsonLinesType}},
-          SharedBytes(std::move(lines.text))};
 }
 
 HttpResponse value_response(const HttpRequest& request, const Record& record,
@@ -146,16 +134,20 @@ msg::ClientGet get_for(const Route& route) {
   return get;
 }
 
+bool lists_siblings(const Route& route, const msg::GetDone& done) {
+  return done.answer == Answer::ok && (route.siblings || done.record.siblings.size() != 1);
+}
+
 HttpResponse response_to_get(const Route& route, const HttpRequest& request,
-                             const msg::GetDone& done, ClusterId cluster) {
+                             const msg::GetDone& done) {
   const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
   const std::string context = context_to_text(done.record.context);
   HttpResponse response;
   if (done.answer != Answer::ok) {
     response = key_error(route, done.answer, done.detail, error_of_read(done.answer, done.detail));
     if (!is_missing) return response;
-  } else if (route.siblings || done.record.siblings.size() != 1) {
-    response = siblings_response(route, done.record, cluster);
+  } else if (lists_siblings(route, done)) {
+    response = {route.siblings ? 200U : 300U, {{"Content-Type", kJsonLinesType}}};
   } else {
     response = value_response(request, done.record, context);
   }

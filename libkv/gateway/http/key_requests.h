@@ -15,8 +15,11 @@ namespace kv::http {
 inline constexpr const char* kJsonLinesType = "application/x-ndjson";
 
 msg::ClientGet get_for(const Route& route);
+/// Returns true if the response has a line for each sibling.
+bool lists_siblings(const Route& route, const msg::GetDone& done);
+/// If lists_siblings(), the response lacks its body.
 HttpResponse response_to_get(const Route& route, const HttpRequest& request,
-                             const msg::GetDone& done, ClusterId cluster = {});
+                             const msg::GetDone& done);
 
 /// Errors: invalid (the request has a header that no write takes).
 Status check_write_headers(const HttpRequest& request);

@@ -16,9 +16,14 @@ room_sources += files(
   'console_status.cc',
   'http_daemon.cc',
   'key_requests.cc',
+  'response_text.cc',
   'route.cc',
+  'scan.cc',
+  'single_get.cc',
+  'stream.cc',
   'streams.cc',
   'transaction_requests.cc',
+  'watch.cc',
 )
 room_sources += configure_file(input: 'console_files.cc.in', output: 'console_files.cc',
   configuration: {'files': console_rows})

@@ -1,65 +1,57 @@
-// Scans, watches and batches, whose responses are streamed. Each produces more only when its
-// client has read what there is. Pure, apart from the link. Not thread-safe.
+// Runs a task (stream.h) for each get, scan, watch and batch, and keeps slow readers from holding
+// the memory that other requests wait for. Not thread-safe.
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <list>
 #include <memory>
-#include <unordered_map>
-#include <unordered_set>
-#include <vector>
+#include <optional>
 
-#include "libkv/base/random.h"
-#include "libkv/gateway/client_link.h"
-#include "libkv/gateway/http/route.h"
+#include "libkv/gateway/http/stream.h"
 
 namespace kv::http {
 
 class Streams {
  public:
-  /// `link` must outlive it, and deliver no replies after its end. `seed` must be unpredictable.
-  Streams(ClientLink& link, Duration timeout, size_t value_bytes_max, uint64_t seed);
-  ~Streams();
-  Streams(const Streams&) = delete;
-  Streams& operator=(const Streams&) = delete;
+  /// `link` and `scheduler` must outlive it, and it must outlive the server. `seed` must be
+  /// unpredictable.
+  Streams(ClientLink& link, Scheduler& scheduler, Duration timeout, size_t value_bytes_max,
+          uint64_t seed);
 
-  /// REQUIRES: the route is a scan, a watch, a bulk load or another batch.
-  void begin(const Route& route, std::shared_ptr<HttpExchange> exchange);
-  /// Advances the streams that have input or are due. The server may run in `after_each`, so
-  /// that it can enforce its memory limit before the next stream writes.
-  void advance(const std::function<void()>& after_each);
-  Instant next_wake() const { return woken_.empty() ? next_wake_ : Instant::min(); }
+  /// REQUIRES: the route is a get, a scan, a watch, a bulk load or another batch.
+  void begin(Route route, std::shared_ptr<HttpExchange> exchange);
   /// Ends all watches and batches of writes, now and from now on. Reads go on.
   void begin_stop();
   /// Ends the present watches, which would otherwise outlive the token that admitted them.
   void on_token_changed();
-  size_t size() const { return streams_.size(); }
-  /// Estimates the memory of the batches, without their bodies, and of the replies that may arrive.
-  size_t held_bytes() const;
+
+  /// Sets the memory that uploads and writes hold. Replies get less if that is much.
+  void set_other_bytes(size_t bytes);
+  /// Closes the connections of slow readers if memory is short. Call it after the server has run,
+  /// and at next_wake(). No task may call it.
+  void drop_slow_readers(Instant now);
+  Instant next_wake() const { return context_.replies.is_short() ? next_check_ : Instant::max(); }
+
+  /// Returns the number of streams, without the gets of one key.
+  size_t size() const { return running_.size() - gets_; }
+  size_t held_bytes() const { return context_.replies.leased_bytes() + load_bytes(); }
 
  private:
-  class Stream;
-  class ScanStream;
-  class WatchStream;
-  class BatchStream;
-  class LoadStream;
-  class GetStream;
-  std::optional<HttpResponse> begin_batch(uint64_t id, const Route& route,
-                                          const std::shared_ptr<HttpExchange>& exchange);
-  void advance(uint64_t id);
+  struct Running {
+    Running(StreamContext& context, Route route, std::shared_ptr<HttpExchange> exchange)
+        : stream(context, std::move(route), std::move(exchange)) {}
 
-  ClientLink& link_;
-  const Duration timeout_;
-  const size_t value_bytes_max_;
-  Random random_;
-  size_t batches_ = 0, working_bytes_ = 0, pipeline_bytes_ = 0;
-  std::unordered_map<uint64_t, std::unique_ptr<Stream>> streams_;
-  std::unordered_set<uint64_t> awaiting_;  ///< The streams that await values.
-  std::vector<uint64_t> woken_;
-  uint64_t last_id_ = 0;
-  Instant next_wake_ = Instant::max();
-  uint64_t last_id_of_old_token_ = 0;
-  bool is_stopping_ = false;
+    Stream stream;
+    std::optional<Task<>> task;
+  };
+
+  size_t load_bytes() const;
+
+  StreamContext context_;
+  std::list<Running> running_;  // Each stays until its exchange is closed.
+  size_t gets_ = 0;
+  std::optional<Error> stop_;
+  Instant next_check_{};
 };
 
 }  // namespace kv::http

@@ -1,6 +1,7 @@
 unit_tests += {'gateway': files(
   'gateway_settings_test.cc',
   'http/additions_test.cc',
+  'http/response_text_test.cc',
   'http/route_test.cc',
   'redis/closed_connections_test.cc',
   'redis/command_sequence_test.cc',

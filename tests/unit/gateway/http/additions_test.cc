@@ -23,15 +23,18 @@ class AdditionsTest : public ::testing::Test, public ClusterLink {
     got.record = {RecordKind::linearizable, {}, {Sibling()}};
     got.record.siblings[0].value = SharedBytes::copy_of(value);
     std::exchange(reply, nullptr)(got);
+    scheduler.run(time);
     msg::PutDone done;
     done.answer = outcome;
     std::exchange(reply, nullptr)(done);
+    scheduler.run(time);
   }
   HttpResponse response() const { return exchange->response().value_or(HttpResponse{0}); }
 
   Instant time{};
   std::function<void(ClientReply)> reply;
-  Additions additions{*this, 5s};
+  Scheduler scheduler;
+  Additions additions{*this, scheduler, 5s};
   const std::shared_ptr<HttpExchange> exchange = std::make_shared<HttpExchange>();
 };
 

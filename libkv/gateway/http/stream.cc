@@ -1,0 +1,164 @@
+#include "libkv/gateway/http/stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libkv/gateway/http/ask.h"
+#include "libkv/gateway/http/key_requests.h"
+
+namespace kv::http {
+
+namespace {
+
+/// A client that reads at this rate builds up no lag.
+Duration time_to_read(size_t bytes) {
+  constexpr int64_t kBytesPerSecond = 4 << 20;
+  return Duration(1s) * static_cast<int64_t>(bytes) / kBytesPerSecond;
+}
+
+size_t memory_of(const Record& record) {
+  return record.siblings.size() * sizeof(Sibling) + record.value_bytes();
+}
+
+/// A view keeps its whole frame in memory, with the replies to other requests.
+void copy_out_of_frame(ClientReply* reply) {
+  const auto copy_values = [](Record& record) {
+    for (Sibling& sibling : record.siblings)
+      sibling.value = SharedBytes::copy_of(sibling.value.view());
+  };
+  if (auto* got = std::get_if<msg::GetDone>(reply)) return copy_values(got->record);
+  for (msg::KeyRecord& found : std::get<msg::ScanDone>(*reply).records) {
+    found.key = SharedBytes::copy_of(found.key.view());
+    copy_values(found.record);
+  }
+}
+
+}  // namespace
+
+HttpResponse stream_head(const char* content_type) {
+  // nginx would otherwise hold the lines back until its buffer is full.
+  return {
+      200,
+      {{"Content-Type", content_type}, {"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}};
+}
+
+size_t memory_of(const ClientReply& reply) {
+  if (const auto* got = std::get_if<msg::GetDone>(&reply)) return memory_of(got->record);
+  size_t bytes = 0;
+  for (const msg::KeyRecord& found : std::get<msg::ScanDone>(reply).records)
+    bytes += sizeof found + found.key.size() + memory_of(found.record);
+  return bytes;
+}
+
+size_t needed_bytes(const ClientReply& reply) {
+  const auto needed = [](const auto& done) -> size_t {
+    return done.answer == Answer::too_large ? done.needed_bytes : 0;
+  };
+  const auto* got = std::get_if<msg::GetDone>(&reply);
+  return got != nullptr ? needed(*got) : needed(std::get<msg::ScanDone>(reply));
+}
+
+Stream::Stream(StreamContext& its_context, Route its_route,
+               std::shared_ptr<HttpExchange> its_exchange)
+    : context(its_context),
+      route(std::move(its_route)),
+      exchange(std::move(its_exchange)),
+      began_(context.scheduler.now()),
+      memory_(context.scheduler, context.link.memory_bytes() / 32) {}
+
+size_t Stream::page_bytes() const {
+  return std::min(limits::scan_page_bytes_max + limits::key_bytes_max,
+                  context.link.memory_bytes() / 16);
+}
+
+Task<Reservation> Stream::reserve(size_t bytes, size_t wanted) {
+  // An older stream goes first, so that a scan does not queue behind all new requests for each of
+  // its pages. It cannot overtake one that has waited this long.
+  constexpr Duration kSeniorityMax = 4s;
+  const Instant since = std::max(began_, context.scheduler.now() - kSeniorityMax);
+  const size_t spare = context.replies.spare_bytes();
+  Reservation reservation(memory_.take_now(0), context.replies.take_now(0));
+  if (bytes > std::max(kSmallBytes, spare)) {
+    MemoryBudget::Lease own = co_await memory_.take(Reservation::with_text(bytes), since);
+    MemoryBudget::Lease shared = co_await context.replies.take(own.bytes(), since);
+    reservation = {std::move(own), std::move(shared)};
+  }
+  reservation.resize(std::max(bytes, std::min(wanted, spare)));
+  co_return reservation;
+}
+
+Task<Stream::Reply> Stream::read(ClientMessage request, size_t bytes) {
+  const bool is_get = std::holds_alternative<msg::ClientGet>(request);
+  size_t& recent = context.recent_value_bytes;
+  while (true) {
+    // A coordinator ends a page with the first record beyond its own limit.
+    Reservation memory = co_await reserve(
+        bytes, is_get ? 2 * recent : limits::scan_page_bytes_max + context.value_bytes_max);
+    ClientReply reply = co_await read_within(request, memory.bytes());
+    const size_t needed = needed_bytes(reply), held = memory_of(reply);
+    if (is_get) recent = std::max({needed, held, recent - recent / 64});
+    if (needed <= bytes) {
+      if (held < limits::frame_bytes_target) copy_out_of_frame(&reply);
+      memory.resize(held);
+      co_return Reply{std::move(reply), std::move(memory)};
+    }
+    bytes = needed;
+  }
+}
+
+Task<ClientReply> Stream::read_within(ClientMessage request, size_t bytes) {
+  if (auto* page = std::get_if<msg::ClientScan>(&request)) {
+    // The coordinator counts only keys and values.
+    const size_t records = bytes / (sizeof(msg::KeyRecord) + sizeof(Sibling)) + 1;
+    page->records_max = static_cast<uint32_t>(std::min<size_t>(page->records_max, records));
+    page->reply_bytes_max = bytes;
+  } else {
+    std::get<msg::ClientGet>(request).reply_bytes_max = bytes;
+  }
+  return ask(context.link, context.scheduler, std::move(request));
+}
+
+size_t Stream::piece_bytes() const {
+  return std::clamp<size_t>(reserved_bytes() / 8, 8U << 10, 128U << 10);
+}
+
+Task<> Stream::send_text(bool is_last) {
+  if (!has_begun()) exchange->begin_stream(std::move(head));
+  do {
+    std::string piece = text.take(piece_bytes());
+    const Duration earned = time_to_read(piece.size());
+    exchange->set_leased_bytes(reserved_bytes());
+    exchange->write(std::move(piece));
+    if (is_last && text.empty()) exchange->finish(true);
+    awaits_client_ = true;
+    while (exchange->unsent_bytes() > 0) co_await context.scheduler.wait(changed);
+    awaits_client_ = false;
+    lag = std::max(lag - earned, Duration());
+  } while (!text.empty());
+}
+
+Task<> Stream::finish() {
+  if (has_begun() || (is_full() && !text.is_plain())) return send_text(true);
+  // A response that is whole by now is sent with its length.
+  head.body = SharedBytes(text.take(SIZE_MAX));
+  return respond(std::move(head));
+}
+
+Task<> Stream::respond(HttpResponse response) {
+  lag -= time_to_read(response.body.size());
+  exchange->set_leased_bytes(reserved_bytes());
+  exchange->respond(std::move(response));
+  awaits_client_ = true;
+  co_await std::suspend_always();
+}
+
+Task<> Stream::end_with(Error error, std::string last_line) {
+  if (!has_begun()) co_return co_await respond(error_response(error));
+  if (last_line.empty())
+    last_line = JsonLine().null("key").null("value").text("error", error.what).line();
+  text.append(last_line);
+  co_await flush();
+  exchange->finish(false);
+}
+
+}  // namespace kv::http
