@@ -33,7 +33,7 @@ room_sources += files(
   'read/get_group.cc',
   'read/get_machine.cc',
   'read/get_messages.cc',
-  'read/reply_limit.cc',
+  'plan/reply_limit.cc',
   'read/scan_machine.cc',
   'read/scan_plan.cc',
   'read/scanned_hints.cc',

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "libkv/coordinator/plan/coordinator_plan.h"
-#include "libkv/coordinator/read/reply_limit.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 #include "libkv/coordinator/plan/value_expiry.h"
-#include "libkv/coordinator/read/reply_limit.h"
 
 namespace kv {
 

@@ -6,8 +6,8 @@
 
 #include "libkv/base/assert.h"
 #include "libkv/base/planted.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 #include "libkv/coordinator/read/get_messages.h"
-#include "libkv/coordinator/read/reply_limit.h"
 #include "libkv/model/register.h"
 #include "libkv/ring/slot_members.h"
 

@@ -9,8 +9,8 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/owe.h"
 #include "libkv/coordinator/plan/put_layout.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 #include "libkv/coordinator/read/get_messages.h"
-#include "libkv/coordinator/read/reply_limit.h"
 
 namespace kv {
 

@@ -8,7 +8,7 @@
 #include "libkv/base/thresholds.h"
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/quorum.h"
-#include "libkv/coordinator/read/reply_limit.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {

@@ -9,7 +9,7 @@
 
 #include "libkv/base/limits.h"
 #include "libkv/base/random.h"
-#include "libkv/coordinator/read/reply_limit.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 
 namespace kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "libkv/coordinator/read/reply_limit.h"
+#include "libkv/coordinator/plan/reply_limit.h"
 
 #include "libkv/base/formatted.h"
 
