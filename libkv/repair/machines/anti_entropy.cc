@@ -447,7 +447,7 @@ void AntiEntropy::note_failure(const RepairTask& task, Instant began,
     damaged_.note_salvage(partition, other, {.refills = result.peer.refills}, calls_.now());
 }
 
-/// A salvage pays no debt and proves nothing equal. A successor waits until its source is m
+/// A salvage pays no debt and proves nothing equal. A successor waits until its source is mended.
 void AntiEntropy::note_salvage(const RepairTask& task, Instant began,
                                const ExchangeResult& result) {
   const auto& [partition, one, other] = task;

@@ -11,7 +11,9 @@ Task<> Calls::await_answer(Call call, CallOptions options) {
   const std::unique_ptr<Call, decltype(forget)> listed(&call, forget);
   const Instant sent = now();
   while (true) {
-    const Instant deadline = std::max(sent, busy_until_[call.member]) + options.timeout;
+    const Instant restarted = options.restarted != nullptr ? *options.restarted : sent;
+    const Instant deadline =
+        std::max({sent, restarted, busy_until_[call.member]}) + options.timeout;
     if (now() >= deadline) co_return;
     Wait answer(*this, deadline, options.cancel);
     call.wait = &answer;
@@ -28,14 +30,10 @@ Task<Answer> Calls::propose(ClusterMap map, Duration timeout) {
   co_return told.answer;
 }
 
-void Calls::extend(MemberNumber member, Instant until) {
-  Instant& known = busy_until_[member];
-  known = std::max(known, until);
-}
-
 void Calls::on_transfers(const Transfers& transfers) {
   transfers_ = transfers;
-  for (const auto& [member, each] : transfers.links) extend(member, each.busy_until);
+  for (const auto& [member, each] : transfers.links)
+    busy_until_[member] = std::max(busy_until_[member], each.busy_until);
 }
 
 MemberLink Calls::slower_link(MemberNumber one, MemberNumber other) const {

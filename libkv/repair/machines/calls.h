@@ -15,6 +15,8 @@ namespace kv {
 struct CallOptions {
   Duration timeout = 5s;
   Signal* cancel = nullptr;  ///< It ends the call without an answer.
+  /// If set, the timeout also restarts at this time, which may advance during the call.
+  const Instant* restarted = nullptr;
 };
 
 class Calls : public Scheduler {
@@ -48,9 +50,6 @@ class Calls : public Scheduler {
   }
   /// Asks the own member's kv-gossip to make this the next map.
   Task<Answer> propose(ClusterMap map, Duration timeout);
-  /// Restarts the timeouts of the member's calls, because they are queued behind one that it has
-  /// just answered.
-  void note_progress(MemberNumber member) { extend(member, now()); }
 
   msg::RequestId next_id() { return ++last_id_; }
   MemberLink link(MemberNumber member) const { return transfers_.of(member); }
@@ -81,7 +80,6 @@ class Calls : public Scheduler {
   };
 
   Task<> await_answer(Call call, CallOptions options);
-  void extend(MemberNumber member, Instant until);
 
   msg::RequestId last_id_;
   Transfers transfers_;

@@ -28,7 +28,7 @@ Task<> HintReplay::run() {
     if (std::exchange(has_news_, false)) undeliverable_version_.reset();
     silent_.clear();
     co_await replay_all();
-    co_await calls_.wait(news_, calls_.now() + settings_.interval);
+    if (!has_news_) co_await calls_.wait(news_, calls_.now() + settings_.interval);
   }
 }
 
@@ -141,7 +141,7 @@ Task<> HintReplay::deliver(MemberNumber to, Delivery& delivery, Signal& answered
   merge.record = delivery.hint.record;
   merge.round = delivery.hint.round + (KV_PLANTED(raise_rounds_of_hints) ? 1 : 0);
   const Instant sent = calls_.now();
-  const Answer answer = (co_await calls_.ask(to, merge)).answer;
+  const Answer answer = (co_await calls_.ask(to, merge, {.restarted = &answered_at_[to]})).answer;
   answered.notify();
   if (answer == Calls::kNoAnswer) {
     paces_[to].on_failure();
@@ -149,7 +149,7 @@ Task<> HintReplay::deliver(MemberNumber to, Delivery& delivery, Signal& answered
     silent_.insert(to);
     co_return;
   }
-  calls_.note_progress(to);
+  answered_at_[to] = calls_.now();
   if (answer == Answer::ok) {
     paces_[to].on_answer(calls_.now() - sent);
     ++counters_.delivered;

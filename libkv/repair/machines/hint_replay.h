@@ -59,6 +59,8 @@ class HintReplay {
   /// The version of the hints, if the last pass could send none of them.
   std::optional<uint64_t> undeliverable_version_;
   std::map<MemberNumber, Pace> paces_;
+  /// When each member last answered a hint. The later ones are queued behind that, and not late.
+  std::map<MemberNumber, Instant> answered_at_;
   /// These members have let a call time out. The rest of the pass skips them, so that the hints of
   /// the others do not wait.
   std::set<MemberNumber> silent_;

@@ -61,11 +61,15 @@ class Exchange {
         if (plan_.slots.is_up(member) && !contains(members_, member)) members_.push_back(member);
   }
 
+  /// A damaged replica has no tree, so a *salvage* compares all keys that both replicas can read.
   Task<Outcome> run() {
+    // The descent also finds out whether a table copy or a salvage is needed.
     std::optional<Leaves> leaves = co_await descend();
     if (table_copy_) {
-      co_await copy_tables(calls_, pace_, *table_copy_, &result.moved);
+      const Answer copied = co_await copy_tables(calls_, pace_, *table_copy_, &result.moved);
       result.records_copied = result.moved.records;
+      // The next exchange resumes the copy, which is much faster than to merge the other records.
+      if (copied == Calls::kNoAnswer) co_return Outcome::failed;
       if (KV_PLANTED(take_copy_as_proof)) co_return Outcome::equal;
       leaves = co_await descend();
     }
@@ -99,8 +103,6 @@ class Exchange {
   static constexpr size_t kOwn = 0, kPeer = 1;
 
   ExchangeResult::Replica& replica(size_t side) { return side == kOwn ? result.own : result.peer; }
-  /// A replica with a damaged block has no tree. The exchange then compares all keys that both can
-  /// list, and skips those that one cannot read.
   bool salvages() const { return result.own.is_damaged || result.peer.is_damaged; }
   template <typename Request>
   Request request_for_partition() const {

@@ -45,17 +45,17 @@ std::list<Item> take_wave(std::list<Item>* items, Members members_of_item, size_
 Task<> Purger::purge() {
   // Each kv-node says where much is dead.
   step_began_ = calls_.now();
-  Parts parts = choose(co_await ask_for_statuses(false));
+  Parts parts = choose(co_await ask_for_statuses(/*is_draining=*/false));
   is_purging_ = !parts.empty();
 
   // All replicas list their dead records, once their logs are synced. Expired values that cannot be
   // dropped yet become tombstones, which needs no change of the map.
   Pages strips;
   parts = co_await list_dead_records(std::move(parts), &strips);
-  co_await send_pages(std::move(strips), nullptr);
+  co_await send_pages(std::move(strips), /*count=*/nullptr);
 
   // The map raises the partitions' rounds. Records that are read from now on carry the new round.
-  forget_changed(&parts, false);
+  forget_changed(&parts, /*may_be_raised=*/false);
   if (!co_await change_map(MapChange::raise_rounds, &parts)) co_return;
 
   // All their members come to hold that map, and deliver their hints.
@@ -437,14 +437,20 @@ PurgeStep Purger::step_left(MapChange change, Parts* parts) const {
   return step;
 }
 
+Task<> Purger::propose(PurgeStep step, std::optional<Answer>* answer) {
+  *answer = co_await calls_.propose(with_purges(*view_.map, step), settings_.answer_timeout);
+  view_changed_.notify();
+}
+
 /// Proposes the change until the view shows it. Returns false if it gives up, or no part is left.
 Task<bool> Purger::change_map(MapChange change, Parts* parts) {
   step_began_ = calls_.now();
   const auto is_changed = [&] { return step_left(change, parts).is_empty(); };
   while (!is_changed()) {
     if (calls_.now() >= step_began_ + settings_.run_max) co_return false;
-    const Answer answer = co_await calls_.propose(with_purges(*view_.map, step_left(change, parts)),
-                                                  settings_.answer_timeout);
+    std::optional<Answer> answer;
+    const Task<> proposal = propose(step_left(change, parts), &answer);
+    co_await calls_.until(view_changed_, [&] { return answer || is_changed(); });
     const bool has_failed = answer != Answer::ok && answer != Answer::conflict && !is_changed();
     if (has_failed && std::exchange(is_unagreed_, true)) {
       obstacles_.insert({PurgeObstacle::Kind::voters});
@@ -465,14 +471,16 @@ Task<bool> Purger::change_map(MapChange change, Parts* parts) {
 /// Asks for the statuses until all parts are drained. Hints usually go within a second or two, and
 /// a few partitions must not hold up the others for longer, so it then removes those.
 Task<> Purger::drain(Parts* parts) {
-  while (true) {
-    const PurgeStatuses statuses = co_await ask_for_statuses(true);
+  // Over a slow link, the first question alone may take longer than the limit.
+  for (std::optional<Instant> first_answered;;) {
+    const PurgeStatuses statuses = co_await ask_for_statuses(/*is_draining=*/true);
+    first_answered = first_answered.value_or(calls_.now());
     forget_changed(parts, true);
     const auto waits = [&](const Part& part) { return !is_drained(part, statuses); };
     const bool is_patient =
         std::ranges::all_of(*parts, waits) && !hurries() && silent_.all().empty();
     if (std::ranges::none_of(*parts, waits) ||
-        calls_.now() >= step_began_ + settings_.run_max / (is_patient ? 2 : 24)) {
+        calls_.now() >= *first_answered + settings_.run_max / (is_patient ? 2 : 24)) {
       parts->remove_if(waits);
       co_return;
     }

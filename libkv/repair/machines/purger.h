@@ -121,6 +121,7 @@ class Purger {
   bool has_changed(const Part& part, bool may_be_raised) const;
   void forget_changed(Parts* parts, bool may_be_raised) const;
   PurgeStep step_left(MapChange change, Parts* parts) const;
+  Task<> propose(PurgeStep step, std::optional<Answer>* answer);
   Task<bool> change_map(MapChange change, Parts* parts);
   Task<> drain(Parts* parts);
   bool is_drained(const Part& part, const PurgeStatuses& statuses) const;
@@ -136,7 +137,7 @@ class Purger {
   Calls& calls_;
   const Settings settings_;
   View view_;
-  Signal view_changed_;
+  Signal view_changed_;  // It is also notified when a proposal is answered.
   std::set<PurgeObstacle> obstacles_;
   SilentMembers silent_{view_, obstacles_};
   PurgeShare share_;
@@ -147,7 +148,7 @@ class Purger {
   uint64_t purged_ = 0;
 
   // The pace.
-  Instant step_began_{};
+  Instant step_began_{};  // The start of the purge, or of its last change of the map.
   uint32_t clients_ = 0;  // The most that a kv-node has reported in this purge.
   uint64_t taken_ = 0;    // The records of the last purge.
   uint64_t backlog_ = 0;  // The dead records that it has left to later ones.

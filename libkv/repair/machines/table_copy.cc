@@ -1,6 +1,7 @@
 #include "libkv/repair/machines/table_copy.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "libkv/base/planted.h"
@@ -24,6 +25,7 @@ struct TableCopy {
   Calls& calls;
   ExchangePace& pace;
   const TableCopyPlan& plan;
+  std::optional<Task<msg::CopyWritten>> writing = {};
 
   template <typename Request>
   Task<typename Request::Told> ask(MemberNumber to, Request request) {
@@ -37,6 +39,13 @@ struct TableCopy {
       }
       co_await calls.sleep(kBusyPause);
     }
+  }
+
+  /// Waits for the write that is under way, if any.
+  Task<Answer> end_write() {
+    std::optional<Task<msg::CopyWritten>> write = std::exchange(writing, std::nullopt);
+    if (!write) co_return Answer::ok;
+    co_return (co_await *write).answer;
   }
 
   /// Lets more copies run at once, unless this one is held back by clients or by a slow link.
@@ -94,15 +103,15 @@ struct TableCopy {
 
 }  // namespace
 
-Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved) {
+Task<Answer> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved) {
   TableCopy copy{calls, pace, plan};
   msg::CopyWrite first;
   first.round = ~Round{0};
   first.begins = true;
-  Task<msg::CopyWritten> writing = copy.ask(plan.target, first);
-  const msg::CopyWritten begun = co_await writing;
+  const msg::CopyWritten begun = co_await copy.ask(plan.target, first);
   msg::KeyName after = KV_PLANTED(copy_from_the_start) ? msg::KeyName() : begun.resumes_after;
-  if (begun.answer != Answer::ok || (plan.only_resumes && after.key.empty())) co_return;
+  if (begun.answer != Answer::ok || (plan.only_resumes && after.key.empty()))
+    co_return begun.answer;
 
   PageSize size;
   for (bool has_more = true; has_more;) {
@@ -113,7 +122,8 @@ Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* 
     read.records_max = size.records(plan.records_per_page);
     read.bytes_max = pace.copies.rests() || size.is_link_slow() ? kSmallPageBytes : kLargePageBytes;
     msg::CopyPage page = co_await copy.ask(plan.source, read);
-    if (page.answer != Answer::ok || (page.more && !comes_after(page.end, after))) co_return;
+    if (page.answer != Answer::ok) co_return page.answer;
+    if (page.more && !comes_after(page.end, after)) co_return Answer::invalid;
     copy.set_windows();
     size.on_page(page.count, page.records.size());
     std::ranges::sort(page.hashes);
@@ -123,7 +133,7 @@ Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* 
     after = skips_keyspace ? msg::KeyName{page.end.keyspace + 1, {}} : page.end;
     has_more = page.more;
 
-    if ((co_await writing).answer != Answer::ok) co_return;
+    if (const Answer written = co_await copy.end_write(); written != Answer::ok) co_return written;
     moved->records += page.count - votes.unagreed.size();
     moved->bytes += page.records.size();
     msg::CopyWrite write;
@@ -133,11 +143,13 @@ Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* 
     write.records = std::move(page.records);
     write.checksum = page.checksum;
     write.unagreed = std::move(votes.unagreed);
-    writing = copy.ask(plan.target, std::move(write));
+    copy.writing = copy.ask(plan.target, std::move(write));
     // Beside clients, reads and writes do not overlap.
-    if ((!has_more || pace.copies.rests()) && (co_await writing).answer != Answer::ok) co_return;
+    if (has_more && !pace.copies.rests()) continue;
+    if (const Answer written = co_await copy.end_write(); written != Answer::ok) co_return written;
     if (has_more) co_await calls.sleep(pace.copies.rest_after(calls.now() - began));
   }
+  co_return Answer::ok;
 }
 
 }  // namespace kv

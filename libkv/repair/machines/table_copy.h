@@ -28,7 +28,7 @@ struct Moved {
 
 /// Asks the target where to resume. It then reads page after page, and has each written while it
 /// reads the next. A cp record is written only if a majority of the slots holds it under one
-/// ballot. It adds what it sends to `moved`.
-Task<> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved);
+/// ballot. It adds what it sends to `moved`, and returns the answer that has ended it.
+Task<Answer> copy_tables(Calls& calls, ExchangePace& pace, TableCopyPlan plan, Moved* moved);
 
 }  // namespace kv

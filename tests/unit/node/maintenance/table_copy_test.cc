@@ -119,7 +119,8 @@ class TableCopyTest : public ::testing::Test {
     Calls calls;
     const RepairActions& actions = calls.actions;
     Moved moved;
-    const Task<> task = copy_tables(calls, pace, {kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &moved);
+    const Task<Answer> task =
+        copy_tables(calls, pace, {kCopied, 1, 4, 5, {1, 2, 3}, 2, 10}, &moved);
     int writes = 0, reads = 0;
     for (size_t i = 0; !task.is_done(); ++i) {
       if (i == actions.sends.size()) calls.run(calls.next_wake());

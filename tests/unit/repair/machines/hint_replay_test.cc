@@ -371,6 +371,16 @@ TEST_F(HintReplayTest, AnOwnerThatKeepsAnsweringLetsNoHintTimeOut) {
   EXPECT_EQ(replay_.counters().struck, 3U);
 }
 
+TEST_F(HintReplayTest, AnsweredHintsDoNotKeepALostCallOfAnotherTaskWaiting) {
+  const Task<msg::TreeRootsTold> lost = replay_.calls.ask(2, msg::TreeRoots());
+  for (int pass = 0; pass < 6; ++pass) {
+    answer_list({hint("k", {2})});
+    answer_merge(take<msg::Merge>().value().second, Answer::busy);
+    tick(1s);
+  }
+  EXPECT_TRUE(lost.is_done());
+}
+
 TEST_F(HintReplayTest, WhatWasReadInVainIsSentWhenItsOwnerReturns) {
   ring_.set_up(2, false);
   look();

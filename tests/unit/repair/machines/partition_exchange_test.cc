@@ -307,10 +307,9 @@ TEST(PartitionExchange, OnlyTheWayToWhatDiffersIsTold) {
   EXPECT_EQ(leaves, std::vector<uint32_t>{9'000});
 }
 
-/// The member that a table copy fills, given the keys of the members 1 and 2; 0 if none begins.
-MemberNumber copied_into(uint64_t own_keys, uint64_t peers_keys) {
+/// Answers the first descent with these numbers of keys at the members 1 and 2.
+RepairActions descend_to_keys(RunningExchange& exchange, uint64_t own_keys, uint64_t peers_keys) {
   RepairActions actions;
-  RunningExchange exchange;
   exchange.start(&actions);
   for (const RepairActions::Send& asked : std::exchange(actions.sends, {})) {
     msg::TreeLeavesTold told;
@@ -320,6 +319,13 @@ MemberNumber copied_into(uint64_t own_keys, uint64_t peers_keys) {
     told.keys = asked.to == 1 ? own_keys : peers_keys;
     exchange.on_answer(told, Instant(), &actions);
   }
+  return actions;
+}
+
+/// Returns the member that a table copy fills, or 0 if none begins.
+MemberNumber copied_into(uint64_t own_keys, uint64_t peers_keys) {
+  RunningExchange exchange;
+  const RepairActions actions = descend_to_keys(exchange, own_keys, peers_keys);
   return std::holds_alternative<msg::CopyWrite>(actions.sends.at(0).message) ? actions.sends[0].to
                                                                              : 0;
 }
@@ -329,6 +335,13 @@ TEST(PartitionExchange, AnOwnCopyThatLacksManyKeysGetsATableCopy) {
   EXPECT_EQ(copied_into(1000, 500), 0);
   EXPECT_EQ(copied_into(0, 100), 0);
   EXPECT_EQ(copied_into(99'000, 100'000), 0);
+}
+
+TEST(PartitionExchange, ATableCopyThatTimesOutIsLeftToTheNextExchange) {
+  RunningExchange exchange;
+  RepairActions actions = descend_to_keys(exchange, 0, 1000);
+  exchange.on_tick(Instant(5s), &actions);
+  EXPECT_EQ(exchange.state(), RunningExchange::State::failed);
 }
 
 TEST(PartitionExchange, FailsWhereShortNodesDoNotParse) {

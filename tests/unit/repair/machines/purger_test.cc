@@ -58,8 +58,9 @@ class PurgerTest : public LeaderTest<Purger> {
       return machine_.on_answer(msg::Proposed{propose.id, Answer::invalid, map_.epoch, ""}, now_,
                                 actions);
     map_ = *propose.map;
-    machine_.on_answer(msg::Proposed{propose.id, Answer::ok, propose.map->epoch, ""}, now_,
-                       actions);
+    if (!loses_answers_)
+      machine_.on_answer(msg::Proposed{propose.id, Answer::ok, propose.map->epoch, ""}, now_,
+                         actions);
     machine_.on_view(view(), now_, actions);
   }
 
@@ -127,7 +128,7 @@ class PurgerTest : public LeaderTest<Purger> {
   bool other_leads_ = false;  ///< Another purger raises the rounds while this one lists.
   MemberNumber listed_by_later_map_ = 0;
   std::map<MemberNumber, std::vector<std::string>> dropped_, stripped_;
-  bool purges_in_part_ = false, refuses_cp_ = false;
+  bool purges_in_part_ = false, refuses_cp_ = false, loses_answers_ = false;
   bool are_few_ = false;  ///< No kv-node finds them worth a purge.
 };
 
@@ -270,6 +271,14 @@ TEST_F(PurgerTest, AFallbackThatIsLossyBeforeItsFirstAnswerHoldsUpNoCpTombstone)
   EXPECT_EQ(machine_.obstacles(),
             (std::set<PurgeObstacle>{{PurgeObstacle::Kind::silent, fallback}}));
   for (const MemberNumber slot : slots_) EXPECT_TRUE(contains(dropped_[slot], std::string("cp")));
+}
+
+TEST_F(PurgerTest, ItGoesOnWhenTheViewShowsAChangeWhoseAnswerIsLost) {
+  for (const MemberNumber slot : slots_) dead_[slot] = {key("a")};
+  loses_answers_ = true;
+  look();
+  pass(10s);
+  EXPECT_EQ(dropped_.size(), slots_.size());
 }
 
 TEST_F(PurgerTest, WhereNothingIsAgreedNoMapIsMade) {
