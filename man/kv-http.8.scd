@@ -377,7 +377,8 @@ At the limit of connections, a new one displaces an idle one. If there is none, 
 occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.
 
 Scans, watches and *?get* pause while their client does not read. If _http.memory_ is short, pages, *?get* and reads of large values
-wait, and kv-http closes the connections of clients that read slowly. A value is served even if it is larger than _http.memory_.
+wait, and kv-http closes the connections of slow readers that hold much of it. A request that has waited for 20 seconds before its
+response begins gets 503. A value is served even if it is larger than _http.memory_.
 
 New requests get 503 before _http.memory_ is used up, so that _/health_ and _/metrics_ still work. Above that limit, kv-http answers
 the largest unfinished upload with 503, or closes the connection that holds the most. A write that is under way is never cut off.

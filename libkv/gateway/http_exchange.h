@@ -60,10 +60,15 @@ class HttpExchange {
   bool only_reads = false;     ///< It changes nothing, whatever its method.
   bool is_endless = false;     ///< Its stream ends when the client closes its sending side.
 
-  // For the handler. These do nothing once the exchange is closed.
+  // For the handler. These do nothing once the exchange is closed, and only the first response
+  // counts.
   void respond(HttpResponse response) { start(std::move(response), Stream::none); }
-  /// Begins a response whose body follows by write().
-  void begin_stream(HttpResponse head) { start(std::move(head), Stream::open); }
+  /// Begins a response whose body follows by write(). A client without chunks can tell that the
+  /// body was cut off only if it has a `length`.
+  void begin_stream(HttpResponse head, std::optional<uint64_t> length = {}) {
+    if (!response_) stream_length_ = length;
+    start(std::move(head), Stream::open);
+  }
   void write(std::string bytes) {
     if (!is_closed_) unsent_ = unsent_.empty() ? std::move(bytes) : std::move(unsent_) + bytes;
     notify();
@@ -73,7 +78,7 @@ class HttpExchange {
   void set_leased_bytes(size_t bytes) { leased_bytes_ = bytes; }
   /// A stream that is not whole ends without its last chunk, which clients report as an error.
   void finish(bool is_whole) {
-    stream_ = is_whole ? Stream::finished : Stream::broken;
+    if (stream_ == Stream::open) stream_ = is_whole ? Stream::finished : Stream::broken;
     notify();
   }
   size_t unsent_bytes() const { return unsent_.size() - sent_; }
@@ -90,6 +95,7 @@ class HttpExchange {
   // For the server.
   const std::optional<HttpResponse>& response() const { return response_; }
   Stream stream() const { return stream_; }
+  std::optional<uint64_t> stream_length() const { return stream_length_; }
   /// Moves up to `capacity` unsent bytes to `buffer`, and returns their number.
   size_t take(char* buffer, size_t capacity) {
     const size_t count = unsent_.copy(buffer, capacity, sent_);
@@ -116,7 +122,7 @@ class HttpExchange {
 
  private:
   void start(HttpResponse response, Stream stream) {
-    if (is_closed_) return;
+    if (is_closed_ || response_) return;
     response_ = std::move(response);
     stream_ = stream;
     notify();
@@ -131,6 +137,7 @@ class HttpExchange {
 
   std::optional<HttpResponse> response_;
   Stream stream_ = Stream::none;
+  std::optional<uint64_t> stream_length_;
   std::string unsent_;
   size_t sent_ = 0, leased_bytes_ = 0;
   bool is_closed_ = false;

@@ -563,9 +563,11 @@ MHD_Result MicroServer::handle(Connection& connection) {
 }
 
 MHD_Result MicroServer::send_response(Connection& connection) {
-  // libmicrohttpd allocates this for each stream, but builds chunks in the connection's pool.
-  const size_t block_bytes = connection.lacks_chunks ? 32U << 10 : 1U << 10;
   const HttpExchange& exchange = *connection.exchange;
+  const std::optional<uint64_t> length = exchange.stream_length();
+  const bool lacks_length = exchange.stream() != HttpExchange::Stream::none && !length;
+  // libmicrohttpd allocates this for each stream, but builds chunks in the connection's pool.
+  const size_t block_bytes = connection.lacks_chunks || length ? 32U << 10 : 1U << 10;
   if (!exchange.response()) return MHD_NO;
   const HttpResponse& response = *exchange.response();
   enter(connection, Phase::responding);
@@ -576,16 +578,15 @@ MHD_Result MicroServer::send_response(Connection& connection) {
           ? MHD_create_response_from_buffer(response.body.size(),
                                             const_cast<char*>(response.body.view().data()),
                                             MHD_RESPMEM_PERSISTENT)
-          : MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, block_bytes, &on_stream,
-                                              &connection, nullptr);
+          : MHD_create_response_from_callback(length.value_or(MHD_SIZE_UNKNOWN), block_bytes,
+                                              &on_stream, &connection, nullptr);
   if (out == nullptr) return MHD_NO;
   // Version 0.9.75 would send the last chunk even in answer to HEAD. This flag forbids chunks.
-  if (exchange.stream() != HttpExchange::Stream::none && exchange.request.method == "HEAD")
+  if (lacks_length && exchange.request.method == "HEAD")
     MHD_set_response_options(out, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
   for (const HttpHeaders* headers : {&response.headers, &exchange.common_headers})
     for (const auto& [name, value] : *headers) MHD_add_response_header(out, name, value.c_str());
-  if (exchange.stream() != HttpExchange::Stream::none && exchange.request.method != "HEAD")
-    reset_on_close(connection, true);
+  if (lacks_length && exchange.request.method != "HEAD") reset_on_close(connection, true);
   if (is_stopping_) MHD_add_response_header(out, "Connection", "close");
   ++counters_.responses[response.status];
   const MHD_Result queued = MHD_queue_response(connection.handle, response.status, out);

@@ -311,12 +311,18 @@ END
   kv-scan --jsonl >wanted
   expect 200 "/v1/$ap/large"
   cmp body zeros
-  local path
+  local path length
   for path in '?prefix' '?cursor'; do
     expect 200 "/v1/$ap/$path"
     cmp body wanted
   done
-  expect 200 "/v1/$ap/large?siblings"
+  # Without chunks, only its length shows whether a page or a list of siblings is complete.
+  for path in '?cursor' 'large?siblings'; do
+    expect 200 "/v1/$ap/$path" --head
+    length=$(header Content-Length)
+    expect 200 "/v1/$ap/$path" --http1.0
+    assert_equal "$length $(header Content-Length)" "$(wc -c <body) $(wc -c <body)"
+  done
   kv-get --siblings large | cmp - body
   echo '{"key":"large"}' >one
   post 200 "/v1/$ap/?get" one

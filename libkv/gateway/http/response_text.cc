@@ -58,6 +58,23 @@ void ResponseText::append_with_values(BytesView lines, BytesView key, const Reco
   append(lines);
 }
 
+uint64_t ResponseText::length() const {
+  uint64_t length = tail_.text.size();
+  std::string slice;
+  for (const Part& part : parts_) {
+    length += part.text.size();
+    if (part.is_base64) {
+      length += (part.value.size() + 2) / 3 * 4;
+      continue;
+    }
+    for (BytesView rest = part.value.view(); !rest.empty(); slice.clear()) {
+      rest.remove_prefix(append_slice(slice, rest, false));
+      length += slice.size();
+    }
+  }
+  return length;
+}
+
 std::string ResponseText::take(size_t bytes) {
   if (parts_.empty()) return std::exchange(tail_.text, {});
   std::string piece;

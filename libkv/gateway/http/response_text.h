@@ -25,6 +25,8 @@ class ResponseText {
 
   /// Returns the memory that it holds. The text is at least as long.
   size_t size() const { return part_bytes_ + tail_.text.size(); }
+  /// Returns the length of all its text. To find it takes as long as to make the text.
+  uint64_t length() const;
   bool empty() const { return parts_.empty() && tail_.text.empty(); }
   /// Returns true if no value has yet to become text.
   bool is_plain() const { return parts_.empty(); }

@@ -117,7 +117,7 @@ Task<> scan_page(Stream& stream) {
     if (const size_t needed = needed_bytes(reply); needed > accepted) {
       if (!stream.text.empty()) break;
       memory.resize(0);
-      memory = co_await stream.reserve(needed);
+      memory = co_await stream.reserve(with_margin(needed));
       continue;
     }
     auto& page = std::get<msg::ScanDone>(reply);

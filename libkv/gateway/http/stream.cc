@@ -58,6 +58,10 @@ size_t needed_bytes(const ClientReply& reply) {
   return got != nullptr ? needed(*got) : needed(std::get<msg::ScanDone>(reply));
 }
 
+size_t with_margin(size_t needed) {
+  return needed + needed / 8;
+}
+
 Stream::Stream(StreamContext& its_context, Route its_route,
                std::shared_ptr<HttpExchange> its_exchange)
     : context(its_context),
@@ -79,12 +83,19 @@ Task<Reservation> Stream::reserve(size_t bytes, size_t wanted) {
   const size_t spare = context.replies.spare_bytes();
   Reservation reservation(memory_.take_now(0), context.replies.take_now(0));
   if (bytes > std::max(kSmallBytes, spare)) {
+    const Task<> time_limit = refuse_after_long_wait();
     MemoryBudget::Lease own = co_await memory_.take(Reservation::with_text(bytes), since);
     MemoryBudget::Lease shared = co_await context.replies.take(own.bytes(), since);
     reservation = {std::move(own), std::move(shared)};
   }
   reservation.resize(std::max(bytes, std::min(wanted, spare)));
   co_return reservation;
+}
+
+/// Without this, requests would queue up for ever while the cluster does not answer.
+Task<> Stream::refuse_after_long_wait() {
+  co_await context.scheduler.sleep(20s);
+  exchange->respond(busy_response("other reads use all of http.memory; retry"));
 }
 
 Task<Stream::Reply> Stream::read(ClientMessage request, size_t bytes) {
@@ -102,7 +113,7 @@ Task<Stream::Reply> Stream::read(ClientMessage request, size_t bytes) {
       memory.resize(held);
       co_return Reply{std::move(reply), std::move(memory)};
     }
-    bytes = needed;
+    bytes = with_margin(needed);
   }
 }
 
@@ -138,8 +149,11 @@ Task<> Stream::send_text(bool is_last) {
 }
 
 Task<> Stream::finish() {
-  if (has_begun() || (is_full() && !text.is_plain())) return send_text(true);
-  // A response that is whole by now is sent with its length.
+  // A response that is complete before it begins has a length. The header of a page or of a list of
+  // siblings would mislead a client that took a part of the body for all of it.
+  if (!has_begun() && is_full() && !text.is_plain())
+    exchange->begin_stream(std::move(head), text.length());
+  if (has_begun()) return send_text(true);
   head.body = SharedBytes(text.take(SIZE_MAX));
   return respond(std::move(head));
 }

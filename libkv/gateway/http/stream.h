@@ -67,7 +67,8 @@ class Stream {
   // Reading.
 
   /// Waits until these bytes are free, and adds spare ones up to `wanted`. The caller must hold no
-  /// other reservation, unless that is returned while it waits.
+  /// other reservation, unless that is returned while it waits. If the wait is very long, and the
+  /// response has not begun, the client gets 503.
   Task<Reservation> reserve(size_t bytes, size_t wanted = 0);
   /// Sends a get or a scan that accepts at least `bytes`, and repeats it while it is too large.
   Task<Reply> read(ClientMessage request, size_t bytes = kSmallBytes);
@@ -109,6 +110,7 @@ class Stream {
 
  private:
   size_t piece_bytes() const;
+  Task<> refuse_after_long_wait();
   Task<> send_text(bool is_last);
 
   const Instant began_;
@@ -122,6 +124,8 @@ HttpResponse stream_head(const char* content_type);
 size_t memory_of(const ClientReply& reply);
 /// Returns the size with which to ask again, or 0 unless the answer is *too_large*.
 size_t needed_bytes(const ClientReply& reply);
+/// Returns what to reserve for that size. The margin bounds the retries for a value that grows.
+size_t with_margin(size_t needed);
 
 // The tasks. Each kind has a file of its own.
 Task<> get_key(Stream& stream);

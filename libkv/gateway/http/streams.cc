@@ -90,25 +90,29 @@ void Streams::set_other_bytes(size_t bytes) {
 }
 
 /// While tasks wait for memory, each reader whose socket is full builds up lag. Those with too much
-/// are dropped until the memory suffices. A large overdraft cannot wait for that.
+/// are dropped until the memory suffices, or until the rest hold too little to be the cause. A
+/// large overdraft cannot wait for that.
 void Streams::drop_slow_readers(Instant now) {
-  constexpr Duration kCheckInterval = 50ms;
+  constexpr Duration kCheckInterval = 50ms, kLagForgottenAfter = 5s;
   const MemoryBudget& replies = context_.replies;
   const size_t held_bytes_max = context_.link.memory_bytes() / 4 * 3;
   const bool is_due = replies.is_short() && now >= next_check_;
   if (!is_due && replies.leased_bytes() <= held_bytes_max) return;
+  const bool is_new_shortage = now >= next_check_ + kLagForgottenAfter;
   if (is_due) next_check_ = now + kCheckInterval;
 
   std::vector<const Stream*> blocked;
-  size_t held = 0, largest = 0;
+  size_t held = 0, held_by_blocked = 0, largest = 0;
   for (Running& each : running_) {
     Stream& stream = each.stream;
+    if (is_new_shortage) stream.lag = std::min(stream.lag, Duration());
     // A bulk load reserves no replies, so its outcome is never lost here.
     if (!stream.awaits_client() || stream.reserved_bytes() == 0) continue;
     held += stream.reserved_bytes();
     largest = std::max(largest, stream.reserved_bytes());
     if (!stream.exchange->is_blocked()) continue;
     if (is_due) stream.lag += kCheckInterval;
+    held_by_blocked += stream.reserved_bytes();
     blocked.push_back(&stream);
   }
   std::ranges::sort(blocked, std::greater(), [](const Stream* stream) {
@@ -117,10 +121,12 @@ void Streams::drop_slow_readers(Instant now) {
   });
   const Duration allowed_lag = lag_max(replies);
   for (const Stream* stream : blocked) {
-    const bool is_slow = replies.is_short() && stream->lag >= allowed_lag;
+    const bool is_slow = replies.is_short() && stream->lag >= allowed_lag &&
+                         held_by_blocked > replies.capacity() / 8;
     // One reply may be larger than all the memory.
     if (!is_slow && held <= held_bytes_max + largest) continue;
     held -= stream->reserved_bytes();
+    held_by_blocked -= stream->reserved_bytes();
     const std::shared_ptr<HttpExchange> exchange = stream->exchange;
     exchange->drop("it reads slowly, and other requests need its part of http.memory");
   }

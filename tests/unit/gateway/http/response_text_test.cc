@@ -41,6 +41,7 @@ TEST(ResponseTextTest, ItsPiecesAreShortAndMakeTheLinesOfTheCommands) {
     }
     EXPECT_LE(text.size(), expected.text.size());
     EXPECT_GE(text.size() + escapes, expected.text.size());
+    EXPECT_EQ(text.length(), expected.text.size()) << seed;
     std::string whole;
     while (!text.empty()) {
       const std::string piece = text.take(1000);
