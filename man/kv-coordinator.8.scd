@@ -61,7 +61,7 @@ they try other coordinators.
 
 ; include daemon-log
 
-These events name a client. It is _(unnamed)_ if it has the cluster's key or uses a Unix socket, and _(unknown)_ if its key is
+These events name a client. It is _(unnamed)_ if it has the cluster's key or no key, as on a Unix socket, and _(unknown)_ if its key is
 not listed.
 
 - _admin\_change_ logs each change of the cluster map that was requested here, with the outcome, and each *kv-member vouch* and

@@ -11,7 +11,7 @@ kv-gossip - detect failed members and maintain the cluster map
 # DESCRIPTION
 
 Each member runs one kv-gossip. Together they detect failures, and agree on the cluster map and the cluster's time
-(*kv-consistency*(7)). The member's other daemons keep serving while it is down.
+(*kv-consistency*(7)). The member's other daemons keep serving while its kv-gossip is down.
 
 A member is *suspect* when its heartbeats are later than usual. It is *down* when it stays silent and two other members suspect it.
 Those two must be in different racks or data centres if there are several. With only two members left, one is enough. A member whose
@@ -34,7 +34,7 @@ _frame\_for\_another\_member_, _endpoint\_leads\_to\_another\_member_
 
 _displaced_
 	Another process answers as this member at the daemon's endpoint in the cluster map. A daemon is also displaced if its kv.toml
-	has another endpoint, or the host name resolves to another machine, until the map's endpoint has led to it.
+	has another endpoint, or the host name resolves to another machine. That ends once it has reached itself at the map's endpoint.
 
 	A displaced daemon serves no data and casts no vote, and the other members see it as down. It still answers *kv-status --endpoint*
 	at its own address. If it is a clone, stop it. If the member has moved, run *kv-member endpoint*, or *kv-recover*(1) if half of

@@ -27,8 +27,8 @@ leaves no such doubt (*kv-coordinator*(8)).
 
 *Data centres.* A client uses the data centre of the first listed coordinator that serves it, because _local-quorum_ means the
 coordinator's. If a request fails there, or no coordinator there answers, it tries the listed ones. If another data centre serves
-it, that keyspace's requests stay there until they fail or the client restarts. Only then can a _local-quorum_ get miss an earlier
-put of its client. If such requests should rather fail, list only one data centre.
+it, that keyspace's requests stay there until they fail or the client restarts. A _local-quorum_ get can miss an earlier put of its
+client only after such a change of data centre. If such requests should rather fail, list only one data centre.
 
 # ADDRESSES AND NAMES
 
@@ -57,7 +57,7 @@ member, and *kv-status*(1) names it. The write of a single command may end as _u
 
 # SLOW LINKS
 
-Nothing times out while a connection is transferring a long message, so a request can outlast its *--timeout* by up to an hour. It
+A timeout does not run while a connection is transferring a long message, so a request can outlast its *--timeout* by up to an hour. It
 fails a few seconds after the transfer has stopped. Use *timeout*(1) for a hard limit.
 
 A slow link extends the deadline of a put by at most 50 seconds. If large puts fail, raise *--timeout*.

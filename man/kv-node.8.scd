@@ -41,10 +41,10 @@ A full replica still answers gets, so no fallback counts in its place. With N = 
 replicas are full, or if one is full and another is down.
 
 A transaction rewrites each value that it locks, so the old and new values of all locks must fit into a quarter of the space for
-values. A full disk allows at most 1 MiB of old values, and no new ones.
+values. On a full disk, transactions can lock at most 1 MiB of values, and cannot store new ones.
 
 If another program takes the reserve, a last reserve remains for about 16,000 deletes or 16 starts. After that, deletes need 4 MiB of
-free space. ZFS cannot keep the last reserve, and a snapshot keeps the first from being freed. On btrfs and other copy-on-write file
+free space. ZFS cannot keep the last reserve, and a snapshot keeps the first reserve from being freed. On btrfs and other copy-on-write file
 systems, a full disk can also cause a *FAILED SYNC*.
 
 *What to do:* follow the recipe "A disk is full". Never delete files in the member's directory.

@@ -56,7 +56,7 @@ New fields are added only at the end of a message or struct, and a receiver skip
 messages and answers are never reused. The frame's version changes only if an older receiver could not skip the change.
 
 Fields in braces are optional. To reach a later one, send those before it as 0, false or empty. A struct is an array of its
-fields, even if all of them are 0. The other types are encoded as follows:
+fields, even if all of them are 0: an unused _span_ is _[0, 0]_, and an unused _watch\_ask_ is _[0, [], 0, 0, 0, []]_. The other types are encoded as follows:
 
 ```
 u8 u16 u32 u64   an unsigned integer, in an unsigned form of any sufficient width
@@ -246,7 +246,7 @@ _capabilities_ may be 0. A client gets *Packed* and *Traced* only if it asks for
 
 ## Puts and gets
 
-*ClientPut* stores _value_, or deletes the key if _tombstone_ is true and _value_ is empty. Deleting a missing key is _ok_. _mode_
+*ClientPut* stores _value_, or deletes the key if _tombstone_ is true; send an empty _value_ then. Deleting a missing key is _ok_. _mode_
 selects the siblings to replace:
 
 - 0 replaces those at the minting replica, and older ones elsewhere. A delete replaces all that the replicas report. _context_ is empty.
@@ -265,7 +265,7 @@ _mode_ 1 and the record's context. A deleted key also has a context, with which 
 
 A nonzero _reply\_bytes\_max_ limits the values of a get, or the keys and values of a scan's page. A get that may exceed it is
 answered _too\_large_, even if its values turn out to have expired; ask again with _needed\_bytes_. A page ends before a record that
-does not fit, and _needed\_bytes_ is that record's size. If it is the first record, the answer is _too\_large_. A watch ignores the
+does not fit, and only then is _needed\_bytes_ set, to that record's size. If it is the first record, the answer is _too\_large_. A watch ignores the
 limit, and during a rolling upgrade a larger reply may still arrive.
 
 In a cp keyspace, _condition_ is 0 for none, 1 if the key must be absent, 2 if it must be present, and 3 if its version must be
@@ -305,9 +305,9 @@ read-only transaction can be retried like a get.
 ## Scans
 
 *ClientScan* requests one page of keys, ordered as unsigned bytes. _from_ is inclusive, _to_ is exclusive, and an empty one sets
-no bound. While _more_ is true, repeat the request with _next_ as _from_, or as _to_ if _reverse_ is set. _records\_max_ is at
-most 4,000, and 0 means 1,000. A page also ends at about 1 MiB, or after many deleted keys, so even an empty page can have _more_.
-With _keys\_only_, the records have no siblings.
+no bound. While _more_ is true, repeat the request with _next_ as _from_, or as _to_ if _reverse_ is set. _records\_max_ is
+capped at 4,000, and 0 means 1,000. A page also ends at about 1 MiB, or after many deleted keys, so even an empty page can have _more_.
+With _keys\_only_, the records have no siblings. Ignore the reply's _intents_, which only kv's backups use.
 
 If the id in _keyspace_ changes between pages, the keyspace was emptied or recreated, and the scan is incomplete. If _doubtful_ is
 positive, some partitions were read only from replicas that may lack data.

@@ -17,7 +17,7 @@ the changes of N (*kv-keyspace*(1)), and one or more lead the purges (*kv-consis
 kv-repair has no files. If none runs, reads and writes continue, but hints, moves and purges wait. A join or refill ends only while
 the member's own kv-repair runs. *kv-status*(1) shows the work that is left, and *kv-wait --settled* waits for it.
 
-Repair yields to clients, but does not measure the delays that it causes in the network. Purges stop yielding if they fall behind or
+Repair yields to clients at the members, but it can still delay them on a narrow network link. Purges stop yielding if they fall behind or
 space is short, so that dead data stays bounded at any write rate.
 
 A refill, and the repair of a damaged block, need all other replicas of the partition, so a member that is down delays them. If too

@@ -76,7 +76,7 @@ unless its last input fails, so use *jq -s*.
 
 A line without a _value_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
 edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live can extend its _expiry_. To give such a line an exact
-time, delete its _source_. The value of any other line gets the first of these that is given:
+time, set its _expiry_ to a time or to _"never"_, and delete its _source_. The value of any other line gets the first of these that is given:
 
 . No expiry, with *--no-expiry*.
 . The line's _ttl_.
