@@ -452,7 +452,7 @@ This is the response if member 1 has minted the value _world_:
 94 01                            frame of version 1
    c4 10 00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f   cluster id
    02                            epoch 2
-   91 9a                         one message, array of 10
+   91 9b                         one message, array of 11
       13 07 00                   19 GetDone, id 7, ok
       c4 00                      detail: empty
       02 02 02                   epoch 2, 2 replicas answered, R = 2
@@ -471,6 +471,7 @@ This is the response if member 1 has minted the value _world_:
             c4 05 77 6f 72 6c 64   value "world"
       00                         no fallback has counted
       c2                         no equal sibling is hidden
+      00                         needed_bytes
 ```
 
 This Python client uses pyzmq and msgpack, and does not retry:

@@ -84,7 +84,7 @@ def check_refusals(kv):
     put = ["default", b"k" * 1025, 0, [[], [], 0], [kv.client, 1 << 40], 0, False, b"", 0, 0, False]
     check("a key over the limit", kv.ask(16, *put)[0], 2)
     # Fields of a newer client, and a message that nobody knows, are passed over.
-    known = ["default", b"protocol:absent", 0, False, False, False, 0, 0, 0, 0, 0]
+    known = ["default", b"protocol:absent", 0, False, False, False, 0, 0, 0, 0, 0, 0]
     check("more fields", kv.ask(18, *known, "new", [1])[0], 1)
     kv.socket.send(msgpack.packb([1, None, 0, [[9999, 1, 2], [1, 5, 0, "test"]]]))
     check("an unknown message beside a hello", hello_of(kv.socket)[:2], [2, 5])
