@@ -374,7 +374,8 @@ To store larger values, raise _value\_bytes\_max_ on all members and in the gate
 body is over 8 MiB too large, the connection is closed.
 
 At the limit of connections, a new one displaces an idle one. If there is none, it gets 503, or is closed under TLS. Each watch
-occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that for a stream under HTTP/1.0.
+occupies a connection, and each connection needs up to 32 KiB beyond _http.memory_, or twice that while it sends a stream under HTTP/1.0,
+or a page or list of siblings with large values.
 
 Scans, watches and *?get* pause while their client does not read. If _http.memory_ is short, pages, *?get* and reads of large values
 wait, and kv-http closes the connections of slow readers that hold much of it. A request that has waited for 20 seconds before its

@@ -358,3 +358,18 @@ END
   assert_exit 2 kv-put --jsonl --no-expiry --rejects rejects <expiring
   assert_equal "$(jq .ttl body rejects | xargs)" 'null null'
 }
+
+@test "gets of small and large values in a random order each return their own value" {
+  use_http 1
+  local sizes=(0 1 16383 16384 16385 18000) size round
+  for size in "${sizes[@]}"; do
+    head -c "$size" /dev/urandom | tee "value-$size" | kv-put "k$size"
+  done
+  RANDOM=1
+  for ((round = 0; round < 80; ++round)); do
+    # A large value is rare, so the gateway comes to expect small ones again.
+    size=${sizes[RANDOM % 8 == 0 ? 4 + RANDOM % 2 : RANDOM % 4]}
+    expect 200 "/v1/$ap/k$size"
+    cmp body "value-$size"
+  done
+}

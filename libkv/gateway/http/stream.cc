@@ -98,8 +98,9 @@ Task<> Stream::refuse_after_long_wait() {
   exchange->respond(busy_response("other reads use all of http.memory; retry"));
 }
 
-Task<Stream::Reply> Stream::read(ClientMessage request, size_t bytes) {
-  const bool is_get = std::holds_alternative<msg::ClientGet>(request);
+template <typename Request>
+Task<Stream::Reply> Stream::read(const Request& request, size_t bytes) {
+  const bool is_get = std::is_same_v<Request, msg::ClientGet>;
   size_t& recent = context.recent_value_bytes;
   while (true) {
     // A coordinator ends a page with the first record beyond its own limit.
@@ -117,16 +118,22 @@ Task<Stream::Reply> Stream::read(ClientMessage request, size_t bytes) {
   }
 }
 
-Task<ClientReply> Stream::read_within(ClientMessage request, size_t bytes) {
-  if (auto* page = std::get_if<msg::ClientScan>(&request)) {
-    // The coordinator counts only keys and values.
-    const size_t records = bytes / (sizeof(msg::KeyRecord) + sizeof(Sibling)) + 1;
-    page->records_max = static_cast<uint32_t>(std::min<size_t>(page->records_max, records));
-    page->reply_bytes_max = bytes;
-  } else {
-    std::get<msg::ClientGet>(request).reply_bytes_max = bytes;
-  }
-  return ask(context.link, context.scheduler, std::move(request));
+template Task<Stream::Reply> Stream::read(const msg::ClientGet&, size_t);
+template Task<Stream::Reply> Stream::read(const msg::ClientScan&, size_t);
+
+Task<ClientReply> Stream::read_within(const msg::ClientGet& get, size_t bytes) {
+  msg::ClientGet limited = get;
+  limited.reply_bytes_max = bytes;
+  return ask(context.link, context.scheduler, std::move(limited));
+}
+
+Task<ClientReply> Stream::read_within(const msg::ClientScan& scan, size_t bytes) {
+  msg::ClientScan limited = scan;
+  limited.reply_bytes_max = bytes;
+  // The coordinator counts only keys and values.
+  const size_t records = bytes / (sizeof(msg::KeyRecord) + sizeof(Sibling)) + 1;
+  limited.records_max = static_cast<uint32_t>(std::min<size_t>(scan.records_max, records));
+  return ask(context.link, context.scheduler, std::move(limited));
 }
 
 size_t Stream::piece_bytes() const {

@@ -71,9 +71,12 @@ class Stream {
   /// response has not begun, the client gets 503.
   Task<Reservation> reserve(size_t bytes, size_t wanted = 0);
   /// Sends a get or a scan that accepts at least `bytes`, and repeats it while it is too large.
-  Task<Reply> read(ClientMessage request, size_t bytes = kSmallBytes);
+  /// `request` must outlive the task.
+  template <typename Request>
+  Task<Reply> read(const Request& request, size_t bytes = kSmallBytes);
   /// Sends a get or a scan once. The reply's values may share their frame with other replies.
-  Task<ClientReply> read_within(ClientMessage request, size_t bytes);
+  Task<ClientReply> read_within(const msg::ClientGet& get, size_t bytes);
+  Task<ClientReply> read_within(const msg::ClientScan& scan, size_t bytes);
   /// Returns the size of the pages that a scan waits for.
   size_t page_bytes() const;
 

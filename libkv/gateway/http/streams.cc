@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "libkv/gateway/http/key_requests.h"
+
 namespace kv::http {
 
 namespace {
@@ -54,6 +56,36 @@ Streams::Streams(ClientLink& link, Scheduler& scheduler, Duration timeout, size_
                {scheduler, link.memory_bytes() / 8}} {}
 
 void Streams::begin(Route route, std::shared_ptr<HttpExchange> exchange) {
+  const bool expects_small_value = route.kind == Route::Kind::get && !route.siblings &&
+                                   context_.recent_value_bytes <= Stream::kSmallBytes;
+  if (expects_small_value) return get_small_value(std::move(route), std::move(exchange));
+  begin_task(std::move(route), std::move(exchange));
+}
+
+/// A small value never waits for memory, and a task with its stream would cost a tenth of the rate
+/// of such gets. If the key has a large value or siblings, a task reads it again.
+void Streams::get_small_value(Route route, std::shared_ptr<HttpExchange> exchange) {
+  msg::ClientGet get = get_for(route);
+  get.reply_bytes_max = Stream::kSmallBytes;
+  context_.link.send(std::move(get), [this, route = std::move(route),
+                                      exchange = std::move(exchange)](const ClientReply& reply) {
+    if (exchange->is_closed()) return;
+    const auto& got = std::get<msg::GetDone>(reply);
+    const size_t bytes = std::max(needed_bytes(reply), got.record.value_bytes());
+    if (bytes > Stream::kSmallBytes || got.answer == Answer::too_large ||
+        lists_siblings(route, got)) {
+      context_.recent_value_bytes = std::max(context_.recent_value_bytes, bytes);
+      context_.scheduler.set_now(context_.link.now());
+      return begin_task(route, exchange);
+    }
+    HttpResponse response = response_to_get(route, exchange->request, got);
+    // A view would keep its whole frame in memory, with the replies to other requests.
+    response.body = SharedBytes::copy_of(response.body.view());
+    exchange->respond(std::move(response));
+  });
+}
+
+void Streams::begin_task(Route route, std::shared_ptr<HttpExchange> exchange) {
   if (route.kind == Route::Kind::get) ++gets_;
   const auto entry =
       running_.emplace(running_.end(), context_, std::move(route), std::move(exchange));

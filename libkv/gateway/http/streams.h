@@ -45,6 +45,8 @@ class Streams {
     std::optional<Task<>> task;
   };
 
+  void get_small_value(Route route, std::shared_ptr<HttpExchange> exchange);
+  void begin_task(Route route, std::shared_ptr<HttpExchange> exchange);
   size_t load_bytes() const;
 
   StreamContext context_;

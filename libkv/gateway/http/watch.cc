@@ -64,10 +64,12 @@ Task<> fetch(Stream& stream, uint64_t number, ClientMessage request, Inbox* inbo
         co_await ask(stream.context.link, stream.context.scheduler, std::move(request));
     Reservation nothing = co_await stream.reserve(0);
     inbox->emplace_back(number, Stream::Reply{std::move(news), std::move(nothing)});
+  } else if (page != nullptr) {
+    Stream::Reply reply = co_await stream.read(*page);
+    inbox->emplace_back(number, std::move(reply));
   } else {
-    const size_t bytes =
-        Stream::kSmallBytes / (page != nullptr ? 1 : thresholds.watch_gets_at_once);
-    Stream::Reply reply = co_await stream.read(std::move(request), bytes);
+    Stream::Reply reply = co_await stream.read(std::get<msg::ClientGet>(request),
+                                               Stream::kSmallBytes / thresholds.watch_gets_at_once);
     inbox->emplace_back(number, std::move(reply));
   }
   stream.changed.notify();
