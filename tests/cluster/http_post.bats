@@ -363,7 +363,7 @@ END
   use_http 1
   local sizes=(0 1 16383 16384 16385 18000) size round
   for size in "${sizes[@]}"; do
-    head -c "$size" /dev/urandom | tee "value-$size" | kv-put "k$size"
+    head -c "$size" /dev/urandom | tee "value-$size" | kv-put --allow-empty "k$size"
   done
   RANDOM=1
   for ((round = 0; round < 80; ++round)); do
