@@ -51,18 +51,29 @@ uint32_t MerkleTree::leaf_of(Token token, unsigned partition_bits) {
   return static_cast<uint32_t>(below_partition >> (64 - (kLeafBits - partition_bits)));
 }
 
+const MerkleTree::Page* MerkleTree::find_page(uint32_t number) const {
+  return pages_.empty() || page_places_[number] == 0 ? nullptr : &pages_[page_places_[number] - 1];
+}
+
 void MerkleTree::add(uint32_t leaf, const LeafSum& sum) {
+  static_assert((1U << kLeafBits) / kPageLeaves <= UINT16_MAX);
   KV_ASSERT(leaf < leaf_count_);
-  if (leaves_.empty()) {
-    leaves_.resize(leaf_count_);
-    counts_.resize(leaf_count_);
+  if (pages_.empty()) {
+    page_places_.resize(page_count());
     inner_.resize(first_[depth_]);
     is_known_.resize(first_[depth_], 1);  // Above empty leaves every node is 0.
   }
-  leaves_[leaf] += sum.hash;
-  keys_ -= counts_[leaf];
-  counts_[leaf] = static_cast<uint16_t>(counts_[leaf] + sum.keys);
-  keys_ += counts_[leaf];
+  uint16_t& place = page_places_[leaf / kPageLeaves];
+  if (place == 0) {
+    pages_.emplace_back();
+    place = static_cast<uint16_t>(pages_.size());
+  }
+  Page& page = pages_[place - 1];
+  page.hashes[leaf % kPageLeaves] += sum.hash;
+  uint16_t& count = page.keys[leaf % kPageLeaves];
+  keys_ -= count;
+  count = static_cast<uint16_t>(count + sum.keys);
+  keys_ += count;
   forget_above(leaf);
 }
 
@@ -77,13 +88,19 @@ void MerkleTree::forget_above(uint32_t leaf) {
 
 void MerkleTree::add(const MerkleTree& other) {
   KV_ASSERT(leaf_count_ == other.leaf_count_);
-  for (uint32_t leaf = 0; leaf < other.leaves_.size(); ++leaf)
-    if (other.leaves_[leaf] != 0 || other.counts_[leaf] != 0) add(leaf, other.sum(leaf));
+  for (uint32_t number = 0; number < page_count(); ++number) {
+    const Page* page = other.find_page(number);
+    for (uint32_t i = 0; page != nullptr && i < kPageLeaves; ++i)
+      if (const LeafSum sum{page->hashes[i], page->keys[i]}; sum != LeafSum{})
+        add(number * kPageLeaves + i, sum);
+  }
 }
 
 LeafSum MerkleTree::sum(uint32_t leaf) const {
   KV_ASSERT(leaf < leaf_count_);
-  return leaves_.empty() ? LeafSum{} : LeafSum{leaves_[leaf], counts_[leaf]};
+  const Page* page = find_page(leaf / kPageLeaves);
+  if (page == nullptr) return {};
+  return {page->hashes[leaf % kPageLeaves], page->keys[leaf % kPageLeaves]};
 }
 
 uint32_t MerkleTree::node_count(unsigned level) const {
@@ -94,8 +111,8 @@ uint32_t MerkleTree::node_count(unsigned level) const {
 
 uint64_t MerkleTree::node(unsigned level, uint32_t index) const {
   KV_ASSERT(index < node_count(level));
-  if (leaves_.empty()) return 0;
-  if (level == depth()) return leaves_[index];
+  if (pages_.empty()) return 0;
+  if (level == depth()) return leaf(index);
   const uint32_t place = first_[level] + index;
   if (is_known_[place] == 0) {
     inner_[place] = hash_of_children(level, index);
@@ -123,8 +140,10 @@ uint64_t MerkleTree::root() const {
 
 std::vector<std::pair<uint32_t, uint64_t>> MerkleTree::leaves() const {
   std::vector<std::pair<uint32_t, uint64_t>> found;
-  for (uint32_t i = 0; i < leaves_.size(); ++i) {
-    if (leaves_[i] != 0) found.emplace_back(i, leaves_[i]);
+  for (uint32_t number = 0; number < page_count(); ++number) {
+    const Page* page = find_page(number);
+    for (uint32_t i = 0; page != nullptr && i < kPageLeaves; ++i)
+      if (page->hashes[i] != 0) found.emplace_back(number * kPageLeaves + i, page->hashes[i]);
   }
   return found;
 }
@@ -145,10 +164,10 @@ std::vector<std::pair<uint32_t, uint64_t>> MerkleTree::children(
 
 bool MerkleTree::operator==(const MerkleTree& other) const {
   if (leaf_count_ != other.leaf_count_) return false;
-  if (leaves_.empty() == other.leaves_.empty())
-    return leaves_ == other.leaves_ && counts_ == other.counts_;
-  for (uint32_t leaf = 0; leaf < leaf_count_; ++leaf) {
-    if (sum(leaf) != other.sum(leaf)) return false;
+  static constexpr Page kEmpty;
+  for (uint32_t number = 0; number < page_count(); ++number) {
+    const Page *own = find_page(number), *others = other.find_page(number);
+    if (own != others && *(own ? own : &kEmpty) != *(others ? others : &kEmpty)) return false;
   }
   return true;
 }

@@ -12,8 +12,9 @@
 // Beside each sum stands how many keys it is of, which members do not compare.
 //
 // Two replicas with equal roots hold equal records (Merkle 1987; DeCandia et al. 2007, 4.7).
-// A value. Leaves are allocated on first use. What was computed of inner nodes is kept until a leaf
-// below changes, so one thread at a time may ask for them.
+// A value. Leaves are allocated in pages on first use, so a tree of few keys is cheap to build and
+// to compare. An inner node's hash is kept until a leaf below it changes, so only one thread at a
+// time may ask for hashes.
 #pragma once
 
 #include <array>
@@ -77,6 +78,16 @@ class MerkleTree {
 
  private:
   static constexpr unsigned kDepthMax = 5;
+  static constexpr uint32_t kPageLeaves = 64;
+  struct Page {
+    std::array<uint64_t, kPageLeaves> hashes{};
+    std::array<uint16_t, kPageLeaves> keys{};
+    bool operator==(const Page&) const = default;
+  };
+
+  uint32_t page_count() const { return (leaf_count_ + kPageLeaves - 1) / kPageLeaves; }
+  /// Returns null if none of the page's leaves was ever changed.
+  const Page* find_page(uint32_t number) const;
   uint64_t hash_of_children(unsigned level, uint32_t index) const;
   void forget_above(uint32_t leaf);
 
@@ -84,10 +95,11 @@ class MerkleTree {
   uint32_t leaf_count_;
   unsigned depth_;
   std::array<uint32_t, kDepthMax + 1> first_ = {};  ///< Of each level, among the inner nodes.
-  mutable std::vector<uint64_t> inner_;             ///< As many as there are; empty as the leaves.
-  mutable std::vector<uint8_t> is_known_;           ///< Of each. Where one is, all below it are.
-  std::vector<uint64_t> leaves_;                    ///< Empty until the first add.
-  std::vector<uint16_t> counts_;                    ///< Of their keys; as many.
+  // The vectors are empty until the first add().
+  mutable std::vector<uint64_t> inner_;
+  mutable std::vector<uint8_t> is_known_;  ///< If an inner node is known, so are all below it.
+  std::vector<Page> pages_;                ///< In the order of their first use.
+  std::vector<uint16_t> page_places_;      ///< By page number: its index in pages_ plus 1, or 0.
   uint64_t keys_ = 0;
 };
 
