@@ -143,6 +143,8 @@ runs += [['damaged-hints', 433, 1, 1, 1, ['--world', 'interruptions']]]
 runs += [['full-before-verdict', 519, 1, 1, 1, ['--world', 'interruptions']]]
 # A member leaves with a full disk, and cannot repair its damage.
 runs += [['full-and-damaged', 843, 1, 1, 1, ['--world', 'interruptions']]]
+# Two replicas differ while exchanges with a lossy member could fill the window.
+runs += [['lossy-exchanges', 26, 1, 1, 1, ['--world', 'impairments']]]
 # The first seed with a stuck log.
 runs += [['stuck-log', 8, 1, 1, 1, ['--world', 'impairments']]]
 # Few seeds draw these faults together.

@@ -84,7 +84,7 @@ void AntiEntropy::on_view(const View& view) {
     if (compare_at_.emplace(peer, calls_.now()).second) tasks_.add(watch_peer(peer));
 }
 
-// What the own kv-node lacks and owes.
+// Debts, refills and damage of the own kv-node.
 
 /// Asks the own kv-node for its debts, refills and damage, after each `owed_interval`.
 Task<> AntiEntropy::watch_own_node() {
@@ -109,7 +109,7 @@ void AntiEntropy::take_owed(const msg::OwedTold& owed) {
     if (!KV_PLANTED(leave_debts_to_the_schedule)) enqueue(task, true);
   for (const RepairTask& task : refills_.on_listed(owed)) enqueue(task, true);
   std::erase_if(refills_begun_, [this](const auto& each) { return !refills_.contains(each); });
-  // What a comparison of roots has found equal meanwhile needs no exchange, and is told here.
+  // Partitions whose roots were found equal meanwhile need no exchange, so report them now.
   for (const msg::OwedRepair& debt : owed.owed) pay_debts(debt.partition);
   for (const PartitionKey& partition : owed.refilling) refills_.tell_if_level(partition);
   refills_.record_losses();
@@ -259,7 +259,8 @@ Task<> AntiEntropy::run_exchanges() {
 
 void AntiEntropy::begin_exchanges() {
   // The queue may be long, so it is not searched once no window can have room.
-  for (size_t left = queue_.size(); left > 0 && running_.size() < pace_.widest_window(); --left) {
+  for (size_t left = queue_.size(); left > 0 && working_exchanges() < pace_.widest_window();
+       --left) {
     const RepairTask task = queue_.front();
     queue_.pop_front();
     if (must_wait(task)) {
@@ -271,10 +272,22 @@ void AntiEntropy::begin_exchanges() {
   }
 }
 
+bool AntiEntropy::is_stalled(const RepairTask& task) const {
+  return calls_.link(task.one).timeouts > 0 || calls_.link(task.other).timeouts > 0;
+}
+
+size_t AntiEntropy::working_exchanges() const {
+  return static_cast<size_t>(std::ranges::count_if(
+      running_, [this](const auto& each) { return !is_stalled(each.second); }));
+}
+
 bool AntiEntropy::must_wait(const RepairTask& task) {
+  // Exchanges that wait for retransmissions cause no load, so they hold back only their like.
+  // Otherwise one lossy member would fill the window, and stop repair between all the others.
+  const size_t load = is_stalled(task) ? running_.size() : working_exchanges();
   // A second source has little to add once the first is through.
   return running_.contains(task.partition) ||
-         running_.size() >= std::min(pace_.of(task.one).window(), pace_.of(task.other).window()) ||
+         load >= std::min(pace_.of(task.one).window(), pace_.of(task.other).window()) ||
          waits_for_nearer(task) || rests_for_full_disk(task) ||
          (refills_.contains(task.partition) && waits_for_voters(task.partition));
 }
@@ -442,7 +455,7 @@ void AntiEntropy::note_failure(const RepairTask& task, Instant began,
   pace_.of(other).on_failure();
   if (result.only_lacks_agreement && !result.met_doubt && !result.is_partial)
     proofs_.caught_up[task] = {began, !result.peer.refills};
-  // The kv-node then tries to mend it, and reports that it cannot.
+  // The kv-node then tries to repair the damage, and reports that it cannot.
   if (one == self_ && result.cannot_skip_own_damage)
     damaged_.note_salvage(partition, other, {.refills = result.peer.refills}, calls_.now());
 }

@@ -99,6 +99,8 @@ class AntiEntropy {
   void enqueue(const RepairTask& task, bool urgent);
   Task<> run_exchanges();
   void begin_exchanges();
+  bool is_stalled(const RepairTask& task) const;
+  size_t working_exchanges() const;
   bool must_wait(const RepairTask& task);
   bool is_needless(const RepairTask& task) const;
   bool is_left_to_peer(const RepairTask& task) const;

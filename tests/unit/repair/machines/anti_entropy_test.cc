@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -165,6 +166,43 @@ TEST(AntiEntropy, FrequentComparisonsDoNotPostponeTheSecondLook) {
 }
 
 /// Its own kv-repair fetches all of it, and from one source: else each record came several times.
+TEST(AntiEntropy, StalledExchangesDoNotHoldBackThoseWithOtherMembers) {
+  std::vector<msg::Introduced> members(3);
+  View view;
+  for (MemberNumber member = 1; member <= 3; ++member) {
+    members[member - 1U].member.number = member;
+    view.liveness[member] = {Liveness::alive, 0xf};
+  }
+  FirstMapOptions options;
+  options.cluster = {1, 1};
+  options.partitions = 8;
+  view.map = std::make_shared<const ClusterMap>(first_map(members, options)->map);
+  Driven<AntiEntropy> machine(1, {}, 1);
+  RepairActions actions;
+  machine.on_view(view, kNow, &actions);
+  machine.on_tick(kNow, &actions);
+  // All roots differ. Member 2 answers first, so its exchanges fill the window.
+  for (const MemberNumber member : std::vector<MemberNumber>{1, 2, 3}) {
+    for (const auto& [to, ask] : AntiEntropyWorld::sent<msg::TreeRoots>(actions)) {
+      msg::TreeRootsTold told{ask.id, Answer::ok, 1, {}};
+      for (const PartitionKey& each : ask.partitions) told.roots.push_back({each, to, false});
+      if (to == member) machine.on_answer(told, kNow, &actions);
+    }
+  }
+  const auto exchanges_at = [&](Instant now, MemberNumber member) {
+    machine.on_tick(now, &actions);
+    return static_cast<size_t>(std::ranges::count(
+        AntiEntropyWorld::sent<msg::TreeLeaves>(actions) | std::views::keys, member));
+  };
+  constexpr size_t kWindow = ExchangePace::kBounds.first;
+  ASSERT_EQ(exchanges_at(kNow + 200ms, 2), kWindow);
+  ASSERT_EQ(exchanges_at(kNow + 400ms, 3), 0U);
+
+  machine.calls.on_transfers({{{2, {.timeouts = 1}}}});
+  EXPECT_EQ(exchanges_at(kNow + 600ms, 3), kWindow);
+  EXPECT_EQ(exchanges_at(kNow + 800ms, 2), kWindow);
+}
+
 TEST(AntiEntropy, ACopyThatRefillsIsLeftToItsMember) {
   struct Case {
     bool own_refills = false, other_refills = false;
