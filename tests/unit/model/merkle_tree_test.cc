@@ -1,6 +1,8 @@
 #include "libkv/model/merkle_tree.h"
 
+#include <array>
 #include <map>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -46,6 +48,27 @@ TEST(MerkleTree, IncrementalEqualsRecomputed) {
     for (const auto& [key, digest] : records) change(&incremental, key, digest, false);
     EXPECT_EQ(incremental.root(), 0u);
     EXPECT_TRUE(incremental.leaves().empty());
+  }
+}
+
+TEST(MerkleTree, SumsAndComparisonsAgreeWithAPlainArray) {
+  Random random(1);
+  for (int round = 0; round < 500; ++round) {
+    // Few leaves and small sums make equal trees likely, also with pages that are zero again.
+    std::vector<MerkleTree> trees(2, MerkleTree(12));
+    std::vector<std::vector<LeafSum>> arrays(2, std::vector<LeafSum>(trees[0].leaf_count()));
+    for (uint64_t left = random.below(5); left > 0; --left) {
+      const size_t side = random.below(2);
+      const uint32_t leaf = std::array{63U, 64U, 255U}[random.below(3)];
+      const LeafSum sum{random.below(3) - 1, static_cast<uint16_t>(random.below(2))};
+      trees[side].add(leaf, sum);
+      arrays[side][leaf] += sum;
+    }
+    ASSERT_EQ(trees[0] == trees[1], arrays[0] == arrays[1]);
+    ASSERT_EQ(trees[1] == trees[0], arrays[0] == arrays[1]);
+    trees[0].add(trees[1]);
+    for (uint32_t leaf = 0; leaf < arrays[0].size(); ++leaf)
+      ASSERT_EQ(trees[0].sum(leaf), arrays[0][leaf] += arrays[1][leaf]);
   }
 }
 
