@@ -49,7 +49,7 @@ Task<> HintTally::count_again() {
   const Status& status = walk.result().status;
   needs_retry_ = !status && status.error().kind != ErrorKind::corrupt;
   if (needs_retry_) co_return on_counted_(status, {});
-  // What could not be read stays uncounted: its partitions may hold hints, as far as is known.
+  // Unreadable ranges stay uncounted, so their partitions are assumed to hold hints.
   counted_ = status.has_value();
   failed_ = !counted_;
   count_ += found.all.count;

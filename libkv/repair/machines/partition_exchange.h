@@ -52,7 +52,7 @@ struct ExchangeResult {
     salvaged,  ///< A replica is damaged. All keys that both can read are equal.
     failed,    ///< An answer was late, a refusal, or corrupt.
   };
-  /// What a replica has said about itself.
+  /// The state that a replica has reported.
   struct Replica {
     bool refills = false;    ///< It lacks something that it once had.
     bool is_silent = false;  ///< It takes no part in rounds for cp keys.

@@ -1,5 +1,5 @@
-// What the tasks of kv-repair ask for: messages to kv-nodes, their own member's among them, and
-// changes of the cluster map.
+// The actions of kv-repair's tasks: messages to kv-nodes, including their own member's, and changes
+// of the cluster map.
 #pragma once
 
 #include <utility>
