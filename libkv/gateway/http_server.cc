@@ -263,6 +263,10 @@ void MicroServer::free_memory() {
   const auto droppable_bytes = [](const auto& each) -> size_t {
     const Connection& connection = each.second;
     if (connection.held_bytes <= kSmallBodyBytes) return 0;
+    // A response that its client takes at once frees the memory by itself.
+    const bool is_leaving = connection.phase != Phase::body && connection.exchange->response() &&
+                            !connection.exchange->is_blocked();
+    if (is_leaving) return 0;
     // The outcome of a write must not be lost. A bulk load streams its outcome.
     const bool is_under_way = connection.phase == Phase::handled ||
                               connection.exchange->stream() != HttpExchange::Stream::none;
@@ -498,7 +502,9 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   std::string& body = connection.exchange->request.body;
   connection.body_bytes += bytes.size();
   const auto is_kept = [&connection] {
-    return connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response();
+    // No handler looks at the body of a GET, which would stay in memory until the cluster replies.
+    return connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response() &&
+           !connection.exchange->request.reads();
   };
   if (is_kept() && connection.body_bytes > body.capacity()) grow_body(connection);
   if (is_kept()) {

@@ -426,7 +426,7 @@ reload_with() {
   kv-put escaped-2 <zeros
   start_http http 5s 'memory = "32MiB"'
   local kind member
-  for kind in large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans pages; do
+  for kind in gets_with_bodies large_puts small_puts loads long_lines short_loads malformed_loads additions gets scans pages; do
     for member in 1 2 3; do kv-cluster pause "$member"; done
     run_script http/flood.py "$port" "$kind" 8
     for member in 1 2 3; do kv-cluster resume "$member"; done

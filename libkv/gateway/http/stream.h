@@ -1,5 +1,5 @@
-// What the task of one request works with: replies for which memory is reserved, and a response
-// that is written only as fast as its client reads.
+// A Stream serves the task of one request. It reserves memory for the cluster's replies, and writes
+// the response only as fast as its client reads.
 //
 // A request to the cluster says how many bytes it accepts, and those are reserved first. A few are
 // always granted at once, with more if memory is spare, so small values never wait. If the answer
@@ -130,8 +130,12 @@ size_t needed_bytes(const ClientReply& reply);
 /// Returns what to reserve for that size. The margin bounds the retries for a value that grows.
 size_t with_margin(size_t needed);
 
+/// Returns the whole response to a get whose values need no reservation.
+HttpResponse response_to_small_get(const StreamContext& context, const Route& route,
+                                   const HttpRequest& request, const msg::GetDone& got);
+
 // The tasks. Each kind has a file of its own.
-Task<> get_key(Stream& stream);
+Task<> get_key(Stream& stream, size_t value_bytes);
 Task<> scan(Stream& stream);
 Task<> scan_page(Stream& stream);
 Task<> watch(Stream& stream);

@@ -15,10 +15,10 @@ size_t reply_bytes_max(const ClientLink& link) {
   return link.memory_bytes() / 8 * 5;
 }
 
-Task<> task_for(Stream& stream) {
+Task<> task_for(Stream& stream, size_t value_bytes) {
   switch (stream.route.kind) {
     case Route::Kind::get:
-      return get_key(stream);
+      return get_key(stream, value_bytes);
     case Route::Kind::scan:
       return stream.route.is_page ? scan_page(stream) : scan(stream);
     case Route::Kind::watch:
@@ -56,14 +56,14 @@ Streams::Streams(ClientLink& link, Scheduler& scheduler, Duration timeout, size_
                {scheduler, link.memory_bytes() / 8}} {}
 
 void Streams::begin(Route route, std::shared_ptr<HttpExchange> exchange) {
-  const bool expects_small_value = route.kind == Route::Kind::get && !route.siblings &&
-                                   context_.recent_value_bytes <= Stream::kSmallBytes;
+  const bool expects_small_value =
+      route.kind == Route::Kind::get && context_.recent_value_bytes <= Stream::kSmallBytes;
   if (expects_small_value) return get_small_value(std::move(route), std::move(exchange));
   begin_task(std::move(route), std::move(exchange));
 }
 
 /// A small value never waits for memory, and a task with its stream would cost a tenth of the rate
-/// of such gets. If the key has a large value or siblings, a task reads it again.
+/// of such gets. If the value turns out to be large, a task reserves memory and reads it again.
 void Streams::get_small_value(Route route, std::shared_ptr<HttpExchange> exchange) {
   msg::ClientGet get = get_for(route);
   get.reply_bytes_max = Stream::kSmallBytes;
@@ -72,20 +72,15 @@ void Streams::get_small_value(Route route, std::shared_ptr<HttpExchange> exchang
     if (exchange->is_closed()) return;
     const auto& got = std::get<msg::GetDone>(reply);
     const size_t bytes = std::max(needed_bytes(reply), got.record.value_bytes());
-    if (bytes > Stream::kSmallBytes || got.answer == Answer::too_large ||
-        lists_siblings(route, got)) {
-      context_.recent_value_bytes = std::max(context_.recent_value_bytes, bytes);
-      context_.scheduler.set_now(context_.link.now());
-      return begin_task(route, exchange);
-    }
-    HttpResponse response = response_to_get(route, exchange->request, got);
-    // A view would keep its whole frame in memory, with the replies to other requests.
-    response.body = SharedBytes::copy_of(response.body.view());
-    exchange->respond(std::move(response));
+    if (bytes <= Stream::kSmallBytes && got.answer != Answer::too_large)
+      return exchange->respond(response_to_small_get(context_, route, exchange->request, got));
+    context_.recent_value_bytes = std::max(context_.recent_value_bytes, bytes);
+    context_.scheduler.set_now(context_.link.now());
+    begin_task(route, exchange, with_margin(bytes));
   });
 }
 
-void Streams::begin_task(Route route, std::shared_ptr<HttpExchange> exchange) {
+void Streams::begin_task(Route route, std::shared_ptr<HttpExchange> exchange, size_t value_bytes) {
   if (route.kind == Route::Kind::get) ++gets_;
   const auto entry =
       running_.emplace(running_.end(), context_, std::move(route), std::move(exchange));
@@ -95,7 +90,7 @@ void Streams::begin_task(Route route, std::shared_ptr<HttpExchange> exchange) {
     if (entry->stream.route.kind == Route::Kind::get) --gets_;
     running_.erase(entry);
   };
-  entry->task = task_for(entry->stream);
+  entry->task = task_for(entry->stream, value_bytes);
 }
 
 void Streams::begin_stop() {

@@ -46,7 +46,9 @@ class Streams {
   };
 
   void get_small_value(Route route, std::shared_ptr<HttpExchange> exchange);
-  void begin_task(Route route, std::shared_ptr<HttpExchange> exchange);
+  /// A get's task waits for `value_bytes` of memory before it reads.
+  void begin_task(Route route, std::shared_ptr<HttpExchange> exchange,
+                  size_t value_bytes = Stream::kSmallBytes);
   size_t load_bytes() const;
 
   StreamContext context_;

@@ -20,6 +20,7 @@ REQUESTS = {
     "malformed_loads": ("POST /v1/default/", b"x\n" * 100000),
     "additions": ("POST /v1/counters/k{}?add=1", b""),
     "gets": ("GET /v1/default/large", b""),
+    "gets_with_bodies": ("GET /v1/default/k{}", bytes(1000000)),
     "scans": ("GET /v1/default/?prefix", b""),
     "pages": ("GET /v1/default/?cursor", b""),
     "watches": ("GET /v1/default/?prefix&watch", b""),
