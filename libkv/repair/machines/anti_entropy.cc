@@ -258,9 +258,11 @@ Task<> AntiEntropy::run_exchanges() {
 }
 
 void AntiEntropy::begin_exchanges() {
-  // The queue may be long, so it is not searched once no window can have room.
-  for (size_t left = queue_.size(); left > 0 && working_exchanges() < pace_.widest_window();
-       --left) {
+  // The queue may be long, so it is not searched once no window can have room. Stalled exchanges
+  // are bounded, too, because this member's own link may be the congested one.
+  const size_t widest = pace_.widest_window();
+  for (size_t left = queue_.size();
+       left > 0 && working_exchanges() < widest && running_.size() < 2 * widest; --left) {
     const RepairTask task = queue_.front();
     queue_.pop_front();
     if (must_wait(task)) {
