@@ -157,6 +157,7 @@ class MicroServer final : public HttpServer {
   void accept_all(const Listener& listener);
   bool has_too_many_requests(const HttpRequest& request) const;
   void enter(Connection& connection, Phase phase);
+  static bool may_drop(const Connection& connection);
   void free_memory();
   bool make_room();
   static void reset_on_close(Connection& connection, bool resets);
@@ -259,27 +260,31 @@ void MicroServer::serve() {
   }
 }
 
+bool MicroServer::may_drop(const Connection& connection) {
+  if (connection.held_bytes <= kSmallBodyBytes) return false;
+  const HttpExchange& exchange = *connection.exchange;
+  // The outcome of a write must not be lost. A bulk load streams its outcome.
+  const bool is_under_way =
+      connection.phase == Phase::handled || exchange.stream() != HttpExchange::Stream::none;
+  if (is_under_way && !exchange.request.reads() && !exchange.only_reads) return false;
+  // A complete response that its client takes at once frees the memory by itself.
+  const bool is_complete = connection.phase != Phase::body && exchange.response() &&
+                           exchange.stream() != HttpExchange::Stream::open;
+  return !is_complete || exchange.is_blocked();
+}
+
 void MicroServer::free_memory() {
-  const auto droppable_bytes = [](const auto& each) -> size_t {
-    const Connection& connection = each.second;
-    if (connection.held_bytes <= kSmallBodyBytes) return 0;
-    // A response that its client takes at once frees the memory by itself.
-    const bool is_leaving = connection.phase != Phase::body && connection.exchange->response() &&
-                            !connection.exchange->is_blocked();
-    if (is_leaving) return 0;
-    // The outcome of a write must not be lost. A bulk load streams its outcome.
-    const bool is_under_way = connection.phase == Phase::handled ||
-                              connection.exchange->stream() != HttpExchange::Stream::none;
-    const bool reads = connection.exchange->request.reads() || connection.exchange->only_reads;
-    return is_under_way && !reads ? 0 : connection.held_bytes;
-  };
-  while (held_bytes_ > held_bytes_max()) {
-    const auto largest = std::ranges::max_element(connections_, {}, droppable_bytes);
-    if (droppable_bytes(*largest) == 0) return;
-    if (largest->second.phase == Phase::body && !largest->second.exchange->response()) {
-      refuse_body(largest->second);
+  if (held_bytes_ <= held_bytes_max()) return;
+  std::vector<Connection*> candidates;
+  for (auto& [handle, connection] : connections_)
+    if (may_drop(connection)) candidates.push_back(&connection);
+  std::ranges::sort(candidates, std::greater(), &Connection::held_bytes);
+  for (Connection* largest : candidates) {
+    if (held_bytes_ <= held_bytes_max()) return;
+    if (largest->phase == Phase::body && !largest->exchange->response()) {
+      refuse_body(*largest);
     } else {
-      drop(largest->second, "all connections together are over http.memory, and it holds the most");
+      drop(*largest, "all connections together are over http.memory, and it holds the most");
     }
   }
 }
@@ -502,9 +507,10 @@ MHD_Result MicroServer::take_body(Connection& connection, BytesView bytes) {
   std::string& body = connection.exchange->request.body;
   connection.body_bytes += bytes.size();
   const auto is_kept = [&connection] {
-    // No handler looks at the body of a GET, which would stay in memory until the cluster replies.
+    // No handler looks at the body of other methods. It would stay until the cluster replies.
+    const std::string& method = connection.exchange->request.method;
     return connection.body_bytes <= connection.body_bytes_max && !connection.exchange->response() &&
-           !connection.exchange->request.reads();
+           (method == "PUT" || method == "POST");
   };
   if (is_kept() && connection.body_bytes > body.capacity()) grow_body(connection);
   if (is_kept()) {

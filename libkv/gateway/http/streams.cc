@@ -72,11 +72,14 @@ void Streams::get_small_value(Route route, std::shared_ptr<HttpExchange> exchang
     if (exchange->is_closed()) return;
     const auto& got = std::get<msg::GetDone>(reply);
     const size_t bytes = std::max(needed_bytes(reply), got.record.value_bytes());
-    if (bytes <= Stream::kSmallBytes && got.answer != Answer::too_large)
+    // The text of siblings can be several times as large as their values.
+    const size_t bytes_max =
+        lists_siblings(route, got) ? ResponseText::kSliceBytes : Stream::kSmallBytes;
+    if (bytes <= bytes_max && got.answer != Answer::too_large)
       return exchange->respond(response_to_small_get(context_, route, exchange->request, got));
     context_.recent_value_bytes = std::max(context_.recent_value_bytes, bytes);
     context_.scheduler.set_now(context_.link.now());
-    begin_task(route, exchange, with_margin(bytes));
+    begin_task(route, exchange, std::max(Stream::kSmallBytes, with_margin(bytes)));
   });
 }
 
