@@ -86,7 +86,8 @@ def read_many_beside_writes(pool):
     others = [pool.submit(repeat, ADDRESSES[0], command) for command in pair]
     for between in (range(2500), large):
         for _ in range(8):
-            values = connection.call("MGET", "a", *between, "b")[1]
+            kind, values = connection.call("MGET", "a", *between, "b")
+            assert kind == "*", values
             assert values[0] == values[-1], (values[0], values[-1])
     for _ in range(8):
         assert connection.call("EXISTS", "a", *range(2500), "b")[1] in (b"0", b"2")

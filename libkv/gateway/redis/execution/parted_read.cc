@@ -75,13 +75,12 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
       return read_parts();
     }
     if (KV_PLANTED(redis_skip_check_of_parts)) return finish();
+    has_failed_check_ = false;
     send_all(std::ranges::to<Part>(checked_keys()), true, &PartedRead::conclude);
   }
 
   void conclude() {
-    if (std::ranges::all_of(checked_keys(),
-                            [](const Key* key) { return key->version.has_value(); }))
-      return finish();
+    if (!has_failed_check_) return finish();
     const auto busy =
         std::ranges::count_if(order_, [](const Key* key) { return key->changes > 0; });
     snapshot_keys_ = std::min(static_cast<size_t>(busy), snapshot_keys_max_);
@@ -162,8 +161,11 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
     const Version version = version_in(record.context).value_or(Version());
     const bool exists = !record.siblings.empty();
     if (key.version == version && key.exists == exists) return std::nullopt;
-    if (std::exchange(key.version, std::nullopt)) ++key.changes;
-    if (checks_) return std::nullopt;
+    const bool is_only_purged = !key.exists && !exists && version.client == 0;
+    if (std::exchange(key.version, std::nullopt) && !is_only_purged) ++key.changes;
+    has_failed_check_ = has_failed_check_ || checks_;
+    // The check of a missing key serves as its read for the next attempt.
+    if (checks_ && exists) return std::nullopt;
 
     KeyState state = missing;
     if (exists) state.value = decode_value(stored_value_of(record));
@@ -197,7 +199,7 @@ class PartedRead : public std::enable_shared_from_this<PartedRead> {
   // These concern the present step.
   std::deque<Part> unsent_;
   size_t in_flight_ = 0;
-  bool checks_ = false, was_split_ = false;
+  bool checks_ = false, was_split_ = false, has_failed_check_ = false;
   Step next_ = nullptr;
   std::optional<Reply> failure_;
 };

@@ -8,6 +8,9 @@
 // the steps are repeated, and step 1 reads only the keys that have changed. The keys that have
 // changed most often go into step 2, so a few busy keys cannot keep it from ending.
 //
+// A purge gives all missing keys of a partition a new version. They then fail the check, but do not
+// count as busy: step 2 would lock them, and those locks would leave records for the next purge.
+//
 // Pure but for the link. Not thread-safe.
 #pragma once
 

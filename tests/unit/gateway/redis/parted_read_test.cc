@@ -78,6 +78,31 @@ TEST_F(PartedReadTest, AKeyThatExpiresIsReadAgain) {
   EXPECT_TRUE(words.starts_with("*1102 after ") && words.ends_with(" $-1"));
 }
 
+TEST_F(PartedReadTest, PurgesOfItsOwnLocksDoNotKeepItFromEnding) {
+  const auto is_busy = [](const msg::TxnKey& each) { return !each.key.view().starts_with('k'); };
+  // A snapshot with a busy key locks all its keys, which leaves dead records of the missing ones.
+  const auto write_and_purge = [&] {
+    set_both();
+    if (cluster_.sent.empty()) return;
+    const auto& keys = std::get<msg::ClientTxn>(cluster_.sent.back().first).keys;
+    if (std::ranges::any_of(keys, is_busy) && !std::ranges::all_of(keys, is_busy))
+      ++cluster_.purges;
+  };
+  set_both();
+  expect_equal_ends(read("mget", 2500, write_and_purge));
+  EXPECT_GT(cluster_.purges, 0U);
+}
+
+TEST_F(PartedReadTest, AMissingKeyIsCheckedAgainAfterAPurge) {
+  // It may have existed at the moment of the snapshot.
+  EXPECT_EQ(read("exists", 1100,
+                 [this] {
+                   cluster_.time += 100ms;
+                   ++cluster_.purges;
+                 }),
+            "-TRYAGAIN");
+}
+
 TEST_F(PartedReadTest, ItFailsIfMoreKeysKeepChangingThanASnapshotHolds) {
   const auto write_all = [this] {
     cluster_.time += 100ms;

@@ -58,6 +58,7 @@ class TransactionalCluster final : public ClusterLink {
   std::set<std::string> held;                ///< The keys of the present hold.
   std::set<std::string> unavailable;
   size_t window = 1024;
+  Round purges = 0;      ///< Reads report it as the version of keys that were never written.
   bool is_full = false;  ///< No key can be created.
   Instant time{1h};
 
@@ -98,7 +99,7 @@ class TransactionalCluster final : public ClusterLink {
         store(key, each.value.view());
       if (each.action == msg::TxnAction::remove) values.erase(key);
       if (writes(each)) expiries[key] = each.expires_at;
-      done.context = context_of(versions_[key]);
+      done.context = context_of(versions_[key] == Version() ? Version{0, purges} : versions_[key]);
       Record record{RecordKind::linearizable, done.context, {}};
       if (values.contains(key)) {
         Sibling& sibling = record.siblings.emplace_back();
