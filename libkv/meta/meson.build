@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'decimal_row.cc',
   'lane_commit.cc',
   'memory_meta.cc',

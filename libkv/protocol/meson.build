@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'cluster_time.cc',
   'endpoint_check.cc',
   'first_map.cc',

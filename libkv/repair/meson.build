@@ -1,4 +1,4 @@
-room_sources += files(
+cold_sources += files(
   'machines/calls.cc',
   'machines/damaged_copies.cc',
   'machines/dead_key_lists.cc',

@@ -23,7 +23,6 @@ room_sources += files(
   'connection/hidden_error_log.cc',
   'connection/redis_server.cc',
   'connection/request_parser.cc',
-  'connection/server_info.cc',
   'execution/cache_expiry.cc',
   'execution/command_sequence.cc',
   'execution/key_jobs.cc',
@@ -36,11 +35,6 @@ room_sources += files(
   'execution/parted_flush.cc',
   'execution/parted_read.cc',
   'execution/script_times.cc',
-  'import/import_source.cc',
-  'import/redis_import.cc',
-  'import/source_link.cc',
-  'redis_daemon.cc',
-  'redis_metrics.cc',
   'scripts/lua_bit.cc',
   'scripts/lua_cjson.cc',
   'scripts/lua_cmsgpack.cc',
@@ -50,4 +44,12 @@ room_sources += files(
   'scripts/lua_struct.cc',
   'scripts/script_commands.cc',
   'scripts/script_header.cc',
+)
+cold_sources += files(
+  'connection/server_info.cc',
+  'import/import_source.cc',
+  'import/redis_import.cc',
+  'import/source_link.cc',
+  'redis_daemon.cc',
+  'redis_metrics.cc',
 )
