@@ -23,7 +23,7 @@ struct Words {
   std::optional<kv::Duration> ttl;
   bool sloppy = false, no_transactions = false, yes = false, if_absent = false;
   bool read_only = false, read_write = false, protect = false, unprotect = false;
-  bool dry_run = false, wait = false, json = false;
+  bool dry_run = false, wait = false, json = false, no_sizes = false;
 };
 
 kv::Status usage(const std::string& what) {
@@ -75,6 +75,8 @@ kv::Status check(const Words& words) {
     return usage("--yes works only with alter, empty and drop");
   if ((words.dry_run || words.wait) && action != "alter")
     return usage("--dry-run and --wait work only with alter");
+  if (words.no_sizes && action != "list" && action != "show")
+    return usage("--no-sizes works only with list and show");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + " is not a kind: use ap or cp");
   return {};
@@ -154,7 +156,8 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
     return kv::create_keyspace(session.client(), session.clock(), words.keyspace, timeout,
                                messages);
   }
-  KV_ASSIGN(const kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));
+  KV_ASSIGN(kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));
+  if (!words.no_sizes) kv::add_sizes(session, &all);
   if (words.action == "list") return all;
   KV_ASSIGN(kv::Report one, kv::keyspace_of(all, *words.name));
   kv::add_what_waits(session, &one);
@@ -175,6 +178,7 @@ std::vector<kv::ActionHelp> keyspace_actions() {
     return options;
   };
   const std::string yes = "--yes: do not ask for confirmation; required without a terminal";
+  const std::string no_sizes = "--no-sizes: do not ask the members for keys and sizes";
   return {
       {"create",
        "NAME",
@@ -219,15 +223,15 @@ std::vector<kv::ActionHelp> keyspace_actions() {
        {{"kv-keyspace drop scratch", "asks first"}}},
       {"list",
        "",
-       "Print the settings of all keyspaces",
-       "",
-       {},
+       "Print the settings, keys and size of all keyspaces",
+       "A ~ marks an estimate. kv-scan --count counts exactly.",
+       {no_sizes},
        {{"kv-keyspace list --json", "for a script"}}},
       {"show",
        "NAME",
-       "Print one keyspace's settings, and how much of its size limit is used",
+       "Print the same for one keyspace, and how much of its size limit is used",
        "",
-       {},
+       {no_sizes},
        {{"kv-keyspace show logs", "see how full it is"}}},
   };
 }
@@ -274,6 +278,8 @@ int main(int argc, char** argv) {
                   {"--yes", "", "alter, empty, drop: do not ask for confirmation", &words.yes},
                   {"--dry-run", "", "alter: print the plan, and change nothing", &words.dry_run},
                   {"--wait", "", "alter: return when the whole change is in effect", &words.wait},
+                  {"--no-sizes", "", "list, show: do not ask the members for keys and sizes",
+                   &words.no_sizes},
                   {"--json", "", "print the keyspace, the list or the plan as JSON", &words.json}},
       .examples = {{"kv-keyspace create carts --n 3 --w 1", "puts wait for one of three replicas"},
                    {"kv-keyspace alter carts --w 2", "from now on they wait for two"},

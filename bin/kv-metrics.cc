@@ -9,6 +9,7 @@
 #include "libkv/cli/options.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/command/status/metrics_text.h"
 
 namespace {
@@ -40,14 +41,8 @@ std::string as_http(const std::string& text) {
 }
 
 kv::Result<kv::ClusterSurvey> survey_for_metrics(kv::Session& session) {
-  constexpr int kCensusMilliseconds = 300;
-  const kv::SurveyOptions options{
-      .timeout = session.settings().timeout, .with_histograms = true, .with_sizes = true};
-  auto found = kv::survey(session.client(), session.clock(), options);
-  // A member that does not answer makes each survey slow, and a scraper's time is limited.
-  if (!found || !kv::is_census_new(*found) || found->took > std::chrono::seconds(1)) return found;
-  ::poll(nullptr, 0, kCensusMilliseconds);
-  return kv::survey(session.client(), session.clock(), options);
+  return kv::survey_with_sizes(session.client(), session.clock(),
+                               {.timeout = session.settings().timeout, .with_histograms = true});
 }
 
 }  // namespace

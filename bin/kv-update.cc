@@ -19,6 +19,8 @@ int main(int argc, char** argv) {
            {"--ttl", "DURATION",
             "let the new value expire after this time; used alone, it renews the current value",
             &options.expiry.ttl},
+           {"--initial-ttl", "DURATION", "let the key expire after this time, if this creates it",
+            &options.initial_ttl},
            {"--no-expiry", "", "let the value never expire; it may be used alone",
             &options.expiry.never},
            {"--allow-empty", "", "let CMD make an existing value empty", &options.allows_empty},

@@ -16,6 +16,8 @@ int main(int argc, char** argv) {
                    &options.command},
                   {"--initial", "", "with --exec: also run it for the initial state",
                    &options.initial},
+                  {"--renewals", "", "with --exec: also run it if only an expiry has changed",
+                   &options.renewals},
                   {"--retry", "", "with --exec: repeat a failed run until it succeeds",
                    &options.retry},
                   {"--stdin", "", "with --exec: give it the lines of the changes on stdin",

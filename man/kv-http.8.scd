@@ -51,7 +51,7 @@ It serves data over TCP only if it has a token or admits all local users; see *A
 :  reads and changes several keys in one step
 |  GET
 :  /v1/_KEYSPACE_/?prefix=_P_
-:  scans or watches a range of keys
+:  scans, counts or watches a range of keys
 |  GET
 :  /health
 :  says whether the cluster serves this data centre
@@ -111,12 +111,17 @@ A write replaces the key's value unconditionally, unless it has one of the follo
 	Write only if the key still has this version, has a value, or has none; otherwise the status is 412. Give one tag; its quotes
 	are optional. These need a cp keyspace, and get 400 in others.
 
+A 412 shows the key as a GET does, with its present value, _ETag_, _Kv-Context_ and _Kv-Expiry_, so a retry needs no further read.
+If the key has no value, there is no _ETag_, and the body is a message. kv-http reads the key just after the condition has failed, so
+the condition may hold again by then. If that read fails, its error replaces the 412.
+
 # COUNTERS
 
 In a cp keyspace, a POST with *?add=*_N_ and no body atomically adds a decimal number such as _-5_ or _0.25_, as
 *kv-update --add* does. The response is 200, with the sum as its body. A missing key counts as 0, or gets 412 with
 _If-Match: \*_. A value that is not a number gets 400. The key keeps its expiry, or its lack of one, unless *?ttl* sets
-another or *?no-expiry* removes it.
+another or *?no-expiry* removes it. *?initial-ttl=*_DURATION_ applies only if the addition creates the key, so
+_?add=1&initial-ttl=1m_ counts the requests in a window of a minute.
 
 A gateway stores concurrent additions to one key together, without conflicts. kv-http never repeats an addition that ends with
 504.
@@ -177,8 +182,8 @@ _If-Match_, _If-None-Match_ and _Kv-Context_ are refused. If you
 forget *?txn*, the request is a bulk load, which rejects lines with _if\_absent_, _if\_present_ or _if\_value_.
 
 The status is 204, or 200 with a line for each key that was read. The line has _key_, _value_, _context_, _source_ and, if the
-value expires, _expiry_. After 412, the body names the key whose condition failed. After
-504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored.
+value expires, _expiry_. After 412, the body is such a line for the key whose condition failed, with its present
+value. After 504, either all changes are stored or none, so do not let a proxy repeat the request. After any other error, nothing is stored.
 
 # SCANS
 
@@ -187,7 +192,10 @@ A GET without a key streams a range of keys in order, as *kv-scan --jsonl* does.
 *?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
 expires has its _expiry_, also without *?expiry*.
 
-A scan needs *?cursor* or one of these parameters, of which *?siblings* alone is not enough. An empty *?prefix* selects all keys. Without one, the request
+With *?count*, the body is only the number of keys in the range, up to any *?limit*. kv-http reads all those keys first, and
+responds with an error if it may have missed some.
+
+A scan needs *?cursor*, *?count* or one of these parameters, of which *?siblings* alone is not enough. An empty *?prefix* selects all keys. Without one, the request
 gets 400, so that a lookup whose key is empty or a dot never returns other keys.
 
 With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If
@@ -214,8 +222,13 @@ it also has the header _Kv-Warning_. *?strict* rules such replicas out.
 With *?watch*, a GET of a key or a range streams the JSON Lines of *kv-watch*(1). It takes *?keys* and *?warnings*. A range needs
 *?prefix*, which may be empty, or *?from* or *?to*. Every watch also reports the keys that expire. With curl, use *-N* to see each line at once.
 
-If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment every 15 seconds keeps proxies from
-closing the connection. A browser's EventSource cannot send a token; use fetch for that.
+Every watch begins with a _reset_ line, and then has the whole state. A client that reconnects can thus keep applying the lines.
+
+After 15 quiet seconds, kv-http sends a space, which keeps proxies from closing the connection. A line may therefore begin with
+spaces, which JSON allows; no line is empty. A client that receives nothing for much longer should reconnect.
+
+If _Accept_ names _text/event-stream_, each line is a server-sent event, and a comment replaces the space. A browser's EventSource
+cannot send a token; use fetch for that.
 
 A watch changes its coordinator as *kv-watch*(1) does. If none reaches enough replicas, it keeps trying, also before its first
 _synced_, and changes may be late. It is silent meanwhile unless it has *?warnings*, which adds the lines below. They are
@@ -226,8 +239,7 @@ independent of _reset_ and _synced_, which alone say whether the state is comple
 {"event":"recovered"}
 ```
 
-If a watch cannot continue, it ends as a failed scan does, with the line below. A new watch begins with the whole state, so treat
-every reconnection as a _reset_.
+If a watch cannot continue, it ends as a failed scan does, with the line below.
 
 ```
 {"event":"error","reason":"kv-http is stopping"}
@@ -295,7 +307,7 @@ not part of the text that you copy.
 
 *CORS*
 	A listed origin gets 204 for OPTIONS, and may use GET, HEAD, PUT, POST and DELETE. It may send _Authorization_,
-	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Cursor_, _Kv-Expiry_, _Kv-Stored_,
+	_Content-Type_, _If-Match_, _If-None-Match_ and _Kv-Context_, and read _ETag_, _Kv-Context_, _Kv-Cursor_, _Kv-Error_, _Kv-Expiry_, _Kv-Stored_,
 	_Kv-Rejected_, _Kv-Warning_ and _Retry-After_.
 
 Responses have _X-Content-Type-Options: nosniff_ and _Cross-Origin-Resource-Policy: same-origin_. Reads of a key have
@@ -303,53 +315,57 @@ _Cache-Control: no-cache_, and streams and status pages have _no-store_. See *kv
 
 # ERRORS
 
-An error's body is a line of text with the reason.
+The header _Kv-Error_ has one of the codes below. They never change, but a later release may add more specific ones, so handle an
+unknown code by its status. The body is a line of text with the reason, except after 412 and for the rejected lines of a bulk load.
 
-*400*
+*400* _invalid_, _no\_keyspace_, _too\_many\_siblings_
 	The request is invalid, the keyspace does not exist, or the key would have too many siblings.
 
-*401*
+*401* _unauthorized_
 	The token is missing or wrong.
 
-*403*
+*403* _denied_
 	The _Host_ or _Origin_ is not allowed, the gateway's client lacks the role or the keyspace (*kv-access*(1)), or the keyspace is
 	read-only. Or the gateway serves no keys (*ACCESS*).
 
-*404*
+*404* _no\_key_, _no\_route_
 	The key has no value, or the path is not a route.
 
-*405*
+*405* _wrong\_method_
 	The route takes only the methods that _Allow_ lists.
 
-*410*
+*410* _stale\_cursor_
 	The keyspace was emptied or recreated since a scan's first page, or the cursor is from another cluster. Discard the earlier
 	pages, and start again.
 
-*411*
+*411* _length\_required_
 	A PUT, or a POST other than *?add*, has neither _Content-Length_ nor chunked encoding. An empty value needs _Content-Length: 0_.
 
-*412*
+*412* _condition\_failed_
 	A condition does not hold. Nothing was stored.
 
-*413*
-	The value or the bulk load is too large.
+*413*, *431* _too\_large_
+	The value, the bulk load or the headers are too large.
 
-*414*, *431*
-	The URL or the headers are too large. The body of these two is HTML.
+*422* _lines\_rejected_
+	A bulk load has rejected some lines.
 
-*500*
+*500* _corrupt_, _internal_
 	The data is corrupt, or another unexpected error occurred.
 
-*503*
+*503* _unavailable_, _overloaded_
 	Too few replicas answered, or the cluster or the gateway is overloaded. Nothing was stored, and it is safe to retry after the
 	time in _Retry-After_.
 
-*504*
+*504* _unknown\_outcome_
 	The write may or may not have been stored. Read the key before you repeat a write that must not apply twice. Do the same if
 	the connection breaks before the response.
 
-*507*
+*507* _size\_limit_
 	The keyspace has reached its size limit (*kv-keyspace*(1)), and the write would add data. Nothing was stored.
+
+libmicrohttpd itself refuses a request that is not HTTP, or whose URL or headers are far too large. Its 400, 414 and 431 have a body of
+HTML, and no code.
 
 # LIMITS
 

@@ -32,6 +32,11 @@ starts with the keyspace *default*.
 	only if a keyspace has it. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks
 	purges.
 
+	KEYS is the number of live keys, and SIZE the bytes of one copy of their keys and values, before compression. The members count
+	them in the background, so they are a few seconds old, or minutes if there are many large keyspaces. A _~_ marks an estimate, as
+	for a keyspace of more than about 16 MiB on a member, or while a member is down. A keyspace that is not counted yet shows _-_.
+	*kv-scan --count* counts exactly.
+
 *empty* and *drop* cannot be undone, so consider *kv-dump*(1) first. They ask for confirmation, and remove nothing if somebody
 else empties or recreates the keyspace meanwhile. Each member deletes the data in the background, or when it returns.
 
@@ -199,10 +204,15 @@ The other options are:
 	With *alter*, *empty* and *drop*, do not ask for confirmation. If a confirmation is needed and there is no terminal,
 	the command exits 2.
 
+*--no-sizes*
+	With *list* and *show*, leave out KEYS and SIZE. *list* then asks only one coordinator, and its output changes only with the
+	settings.
+
 *--json*
 	Print an array for *list*, and an object for *create*, *alter* and *show*. _n_, _r_ and _w_ are the final values. _transactions_ and
 	_large\_transactions_ are true for a cp keyspace. These fields are present only where they apply:
 
+	- _keys_, _bytes_ and _is\_estimate_ are those of the columns KEYS and SIZE.
 	- _now_ has the current _n_, _r_ and _w_ while N changes or a new R waits.
 	- _pending_ describes a pending change of quorums. Its _awaits_ is _hints_ or _sync_.
 	- _n\_origin_ is _chosen_ or _automatic_ if N is below 3, and the cluster map records its origin.

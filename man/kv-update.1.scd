@@ -54,6 +54,9 @@ newline, although it sets its variable; use *value=$(cat)*, which drops final ne
 *--ttl* _DURATION_
 	Expire the value after this time, up to _36500d_.
 
+*--initial-ttl* _DURATION_
+	The same, but only if this update creates the key. *--add 1 --initial-ttl 1m* thus counts the calls in a window of a minute.
+
 *--no-expiry*
 	Never expire the value.
 

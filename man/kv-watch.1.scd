@@ -65,17 +65,23 @@ see. It retries them every 30 seconds, which delays changes by up to five second
 	Leave the values out.
 
 *--once*
-	Exit after the first change, and after running any *--exec* command.
+	Exit after the first change. With *--exec*, exit after the first change that has run the command.
 
 *--exec* _COMMAND_
-	Run this command with _/bin/sh_ after changes, including a put of the same value, and after a reset if the state may differ. It starts
+	Run this command with _/bin/sh_ after a key is written, is deleted or expires, and after a reset if the values may differ. It starts
 	when all known changes are printed, or after about a second.
+
+	A *renewal*, which keeps a key's value and changes only its expiry, is printed but does not run the command. Putting the same
+	value again runs it if neither write has an expiry.
 
 	Runs never overlap, and changes during one cause another. The command has an empty stdin, and shares stdout and stderr. If it
 	fails, *kv-watch* reports that and continues. If *kv-watch* is killed, the command finishes.
 
 *--initial*
 	Also run the command for the initial state. That run does not count for *--once*.
+
+*--renewals*
+	Also run the command after renewals, and give their lines to *--stdin*.
 
 *--retry*
 	Repeat a failed command until it succeeds, also with *--once*. The pause doubles from 1 to 30 seconds; a change shortens it

@@ -43,6 +43,8 @@ enum class ErrorCode {
   missing_key,    ///< A JSON record has no key.
   old_release,    ///< A member may run a release that would misread the next cluster map.
   bad_medium,     ///< The device or its file system reports damage at that place of a file.
+  no_keyspace,
+  too_many_siblings,
 };
 
 struct Error {

@@ -6,19 +6,33 @@
 
 namespace kv {
 
-bool WatchedState::note(BytesView key, const Record& record) {
+WatchedState::Digest WatchedState::digest_for(BytesView key, const Record& record) {
+  if (record.siblings.empty()) return {};
   // The context is left out, because purges change it.
-  const Record values{record.kind, {}, record.siblings};
-  const uint64_t digest = record.siblings.empty() ? 0 : hash64(key, digest_of(values).low) | 1;
+  Digest digest{hash64(key, digest_of({record.kind, {}, record.siblings}).low) | 1};
+  for (const Sibling& sibling : record.siblings) {
+    digest.values += hash64(sibling.value.view(), hash64(key));
+    digest.expires = digest.expires || sibling.expiry.has_value();
+  }
+  digest.values |= 1;
+  return digest;
+}
+
+WatchedState::Difference WatchedState::note(BytesView key, const Record& record) {
+  const Digest digest = digest_for(key, record);
   if (digests_.size() >= thresholds.watch_remembered_keys) {
     digests_.clear();
     now_.is_complete = false;
   }
-  const auto [entry, is_new] = digests_.try_emplace(hash128(key), 0);
-  const uint64_t before = std::exchange(entry->second, digest);
-  now_.sum += digest - before;
-  if (digest == 0 && now_.is_complete) digests_.erase(entry);
-  return digest != before || (is_new && !now_.is_complete);
+  const auto [entry, is_new] = digests_.try_emplace(hash128(key));
+  const Digest before = std::exchange(entry->second, digest);
+  now_.siblings += digest.siblings - before.siblings;
+  now_.values += digest.values - before.values;
+  if (digest.siblings == 0 && now_.is_complete) digests_.erase(entry);
+  if (is_new && !now_.is_complete) return Difference::values;
+  if (digest.siblings == before.siblings) return Difference::none;
+  const bool is_renewal = digest.values == before.values && (digest.expires || before.expires);
+  return is_renewal ? Difference::expiry : Difference::values;
 }
 
 void WatchedState::begin_listing() {
@@ -27,9 +41,12 @@ void WatchedState::begin_listing() {
   now_ = {};
 }
 
-bool WatchedState::end_listing() {
+WatchedState::Difference WatchedState::end_listing() {
   is_listing_ = false;
-  return before_ && (!before_->is_complete || !now_.is_complete || before_->sum != now_.sum);
+  if (!before_) return Difference::none;
+  if (!before_->is_complete || !now_.is_complete || before_->values != now_.values)
+    return Difference::values;
+  return before_->siblings != now_.siblings ? Difference::expiry : Difference::none;
 }
 
 }  // namespace kv

@@ -15,19 +15,33 @@ namespace kv {
 
 class WatchedState {
  public:
-  /// Notes a key's visible siblings. Returns false if they are known to be what was noted last.
-  bool note(BytesView key, const Record& record);
+  enum class Difference : uint8_t {
+    none,
+    expiry,  ///< The same values were written again, and they expire, or did until now.
+    values,
+  };
+
+  /// Notes a key's visible siblings, and compares them with what was noted last.
+  Difference note(BytesView key, const Record& record);
   /// All keys are about to be noted anew.
   void begin_listing();
-  /// Returns true if the state may differ from that before the listing. False after the first.
-  bool end_listing();
+  /// Compares the state with that before the listing. The first listing has no difference.
+  Difference end_listing();
 
  private:
+  /// Both hashes are 0 for an absent key.
+  struct Digest {
+    uint64_t siblings = 0;  ///< It changes with each write.
+    uint64_t values = 0;
+    bool expires = false;
+  };
   struct Summary {
-    uint64_t sum = 0;  ///< Of the digests of all keys.
+    uint64_t siblings = 0, values = 0;  ///< The sums of the digests of all keys.
     bool is_complete = true;
   };
-  std::map<Hash128, uint64_t> digests_;  // By the key's hash. 0 stands for an absent key.
+  static Digest digest_for(BytesView key, const Record& record);
+
+  std::map<Hash128, Digest> digests_;  // By the key's hash.
   Summary now_;
   std::optional<Summary> before_;
   bool is_listing_ = true;

@@ -113,7 +113,10 @@ void Watcher::on_reply(uint64_t number, ClientReply reply, Instant now, WallTime
   }
   if (has_begun_ && !is_synced_ && !list_from_ && listed_due_ == 0) {
     is_synced_ = true;
-    actions->events.push_back({WatchEvent::Kind::synced, {}, {}, {}, state_.end_listing()});
+    const Difference difference = state_.end_listing();
+    actions->events.push_back({.kind = WatchEvent::Kind::synced,
+                               .is_change = difference != Difference::none,
+                               .is_renewal = difference == Difference::expiry});
   }
   on_tick(now, actions);
 }
@@ -209,10 +212,16 @@ void Watcher::on_get(const std::string& key, msg::GetDone done, Instant now, Wal
   const bool has_no_replica = done.fallbacks > 0 && done.fallbacks >= done.replicas;
   has_no_replica ? from_fallbacks_.set(key, now + kFallbackRereadPause)
                  : from_fallbacks_.erase(key);
-  if (!state_.note(key, done.record)) return;
+  const Difference difference = state_.note(key, done.record);
+  if (difference == Difference::none) return;
   const auto kind =
       done.record.siblings.empty() ? WatchEvent::Kind::removed : WatchEvent::Kind::put;
-  actions->events.push_back({kind, key, std::move(done.record), {}, is_synced_});
+  actions->events.push_back({kind,
+                             key,
+                             std::move(done.record),
+                             {},
+                             is_synced_,
+                             is_synced_ && difference == Difference::expiry});
 }
 
 /// No member reports an expiry, so the key is read again when it is due. The bounds allow for

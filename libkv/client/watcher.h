@@ -52,12 +52,13 @@ struct WatchTarget {
 struct WatchEvent {
   enum class Kind : uint8_t { put, removed, synced, reset };
   Kind kind = Kind::put;
-  std::string key;
-  Record record;       ///< Of a put: its visible siblings.
-  std::string reason;  ///< Of a reset.
+  std::string key = {};
+  Record record = {};       ///< Of a put: its visible siblings.
+  std::string reason = {};  ///< Of a reset.
   /// False for the state that the watch began with. After a reset, it is true only for `synced`,
   /// and only if the state may differ from that before the reset.
   bool is_change = false;
+  bool is_renewal = false;  ///< It is a change that has left the values as they were.
 };
 
 struct WatcherActions {
@@ -83,6 +84,7 @@ class Watcher {
   bool is_quiet() const { return is_synced_ && due_.empty(); }
 
  private:
+  using Difference = WatchedState::Difference;
   /// A key that is to be read. It is in the queue, in a get, or waits to be tried again.
   struct Due {
     bool is_listed = false;  ///< `synced` waits for it.

@@ -102,6 +102,7 @@ cold_sources += files(
   'status/disagreements.cc',
   'status/explanation.cc',
   'status/impairments.cc',
+  'status/keyspace_sizes.cc',
   'status/known_losses.cc',
   'status/member_report.cc',
   'status/member_settings_command.cc',

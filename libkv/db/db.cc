@@ -1,13 +1,20 @@
 #include "libkv/db/db.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <charconv>
 #include <utility>
+
+#include <sys/eventfd.h>
 
 #include "libkv/base/limits.h"
 #include "libkv/base/posix_environment.h"
+#include "libkv/base/posix_error.h"
 #include "libkv/cli/message.h"
+#include "libkv/codec/context_codec.h"
 #include "libkv/db/shared_client.h"
 #include "libkv/frontend/answers.h"
+#include "libkv/frontend/blocking_watch.h"
 #include "libkv/frontend/client_setup.h"
 #include "libkv/frontend/conflict_pause.h"
 #include "libkv/frontend/missing_keyspace.h"
@@ -70,6 +77,42 @@ Result<std::string> value_of(std::string_view key, const Record& record) {
   if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
   KV_TRY(check_no_siblings(key, record, "use get_all() or merge()"));
   return std::string(record.siblings[0].value.view());
+}
+
+Db::Expiry expiry_of(const Record& record) {
+  const std::optional<WallTime> expiry =
+      record.siblings.empty() ? std::nullopt : last_expiry(record);
+  return expiry ? Db::Expiry(std::in_place, expiry->time_since_epoch()) : Db::Expiry();
+}
+
+Result<int64_t> integer_sum(std::string_view key, std::string_view value, int64_t amount) {
+  // A counter that was stored by `echo 1 | kv-put` ends with a newline.
+  value = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
+  int64_t sum = 0;
+  const auto [end, error] = std::from_chars(value.begin(), value.end(), sum);
+  if (error != std::errc() || end != value.end())
+    return fail(ErrorKind::invalid, printable(key) + ": the value is not an integer of 64 bits");
+  if (__builtin_add_overflow(sum, amount, &sum))
+    return fail(ErrorKind::invalid, printable(key) + ": the sum does not fit into 64 bits");
+  return sum;
+}
+
+/// Returns what an application is told of the watcher's actions.
+std::vector<Db::Event> events_of(const WatcherActions& actions) {
+  using Kind = Db::Event::Kind;
+  std::vector<Db::Event> events;
+  for (const WatchEvent& event : actions.events) {
+    const Kind kind = event.kind == WatchEvent::Kind::put       ? Kind::put
+                      : event.kind == WatchEvent::Kind::removed ? Kind::remove
+                      : event.kind == WatchEvent::Kind::synced  ? Kind::synced
+                                                                : Kind::reset;
+    events.push_back({kind, event.key, all_values(event.record), expiry_of(event.record),
+                      event.is_change && !event.is_renewal, event.reason});
+  }
+  if (actions.trouble)
+    events.push_back({.kind = actions.trouble->empty() ? Kind::recovered : Kind::warning,
+                      .reason = *actions.trouble});
+  return events;
 }
 
 /// Makes the put replace only what was read.
@@ -159,10 +202,9 @@ class Db::Call {
     return record_in(client_.run(std::move(get)));
   }
 
-  /// Deletes the key if there is no value. With `replaced`, it replaces only that record.
-  Result<ClientMessage> put_of(std::string_view key, std::optional<std::string_view> value,
-                               const ExpiryOptions& expiry,
-                               const Record* replaced = nullptr) const {
+  /// Deletes the key if there is no value.
+  Result<msg::ClientPut> put_of(std::string_view key, std::optional<std::string_view> value,
+                                const ExpiryOptions& expiry) const {
     KV_TRY(check_size("key", key, limits::key_bytes_max));
     auto put = request<msg::ClientPut>();
     put.key = SharedBytes::copy_of(key);
@@ -170,17 +212,48 @@ class Db::Call {
     if (value) {
       KV_TRY(check_size("value", *value, limits::value_bytes_max_ceiling));
       put.value = SharedBytes::copy_of(*value);
-      set_expiry_of_edit(expiry, replaced != nullptr ? *replaced : Record(), Renewal::by_keyspace,
-                         &put);
+      set_expiry(expiry, &put);
     }
-    if (replaced != nullptr) restrict_to(*replaced, &put);
     return put;
   }
 
+  /// Returns the context of the new value.
+  Result<CausalContext> write(msg::ClientPut put) {
+    auto done = std::get<msg::PutDone>(client_.run(std::move(put)));
+    KV_TRY(status_of(done));
+    return std::move(done.context);
+  }
+
   Status write(std::string_view key, std::optional<std::string_view> value,
-               const ExpiryOptions& expiry, const Record* replaced = nullptr) {
-    KV_ASSIGN(ClientMessage put, put_of(key, value, expiry, replaced));
-    return status_of(std::get<msg::PutDone>(client_.run(std::move(put))));
+               const ExpiryOptions& expiry) {
+    KV_ASSIGN(msg::ClientPut put, put_of(key, value, expiry));
+    KV_TRY(write(std::move(put)));
+    return {};
+  }
+
+  /// Without a version, the key must be absent.
+  Result<Version> write_if(std::string_view key, const Version* version,
+                           std::optional<std::string_view> value, const Ttl& ttl) {
+    KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+    KV_ASSIGN(msg::ClientPut put, put_of(key, value, expiry));
+    put.condition = version != nullptr ? ConditionKind::version : ConditionKind::absent;
+    if (version != nullptr) {
+      const auto parsed = version_in(context_from_text(*version).value_or(CausalContext()));
+      if (!parsed)
+        return fail(ErrorKind::invalid,
+                    printable(*version) + " is not a version: pass one that a call has returned");
+      put.version = *parsed;
+    }
+    KV_ASSIGN(const CausalContext context, write(std::move(put)));
+    return context_to_text(context);
+  }
+
+  /// `feature` is what the keyspace lacks otherwise.
+  Status check_is_cp(const Record& read, const char* feature, const char* alternative = "") const {
+    if (read.kind == RecordKind::linearizable) return {};
+    return fail(ErrorKind::invalid, "keyspace " + db_.keyspace_ + " has no " + feature +
+                                        ": use one made with kv-keyspace create NAME --kind cp" +
+                                        alternative);
   }
 
   std::vector<Result<std::string>> read_many(const std::vector<std::string>& keys) {
@@ -208,8 +281,11 @@ class Db::Call {
     return outcomes;
   }
 
+  /// A counter gets its ttl only when it is created, and no keyspace's ttl renews it.
+  enum class Edit : uint8_t { value, counter };
+
   /// Retries only after a conflict, which the Client reports only if no attempt was stored.
-  Result<Value> read_modify_write(std::string_view key, const Ttl& ttl,
+  Result<Value> read_modify_write(std::string_view key, const Ttl& ttl, Edit edit,
                                   const std::function<Result<Value>(const Record&)>& change) {
     KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
     ConflictPause pause = conflict_pause();
@@ -217,7 +293,14 @@ class Db::Call {
       KV_ASSIGN(const Record record, read(key));
       KV_ASSIGN(Value value, change(record));
       if (!value && record.siblings.empty()) return value;
-      const Status stored = write(key, value, expiry, &record);
+      KV_ASSIGN(msg::ClientPut put, put_of(key, value, {}));
+      if (edit == Edit::counter && !record.siblings.empty()) {
+        set_expiry_of_edit({}, record, Renewal::none, &put);
+      } else if (value) {
+        set_expiry_of_edit(expiry, record, Renewal::by_keyspace, &put);
+      }
+      restrict_to(record, &put);
+      const Result<CausalContext> stored = write(std::move(put));
       if (stored) return value;
       if (stored.error().kind != ErrorKind::conflict) return fail(stored.error());
     } while (pause.wait());
@@ -237,6 +320,56 @@ class Db::Call {
     auto done = std::get<msg::PutDone>(client_.run(std::move(txn)));
     KV_TRY(status_of(done));
     return std::move(done.records);
+  }
+
+  /// Runs a watch over connections of its own, so that a slow callback holds up no other call.
+  Status watch(const WatchOptions& options,
+               const std::function<bool(const Event&)>& on_event) const {
+    if (options.keys.empty() != options.prefix.has_value())
+      return fail(ErrorKind::invalid, "a watch needs either keys or a prefix, which may be empty");
+    const std::string prefix = options.prefix.value_or("");
+    KV_TRY(check_size("prefix", prefix, limits::key_bytes_max));
+    for (const std::string& key : options.keys)
+      KV_TRY(check_size("key", key, limits::key_bytes_max));
+    const Descriptor stopped(::eventfd(0, EFD_CLOEXEC));
+    if (!stopped.valid()) return fail(posix_error("a watch", "eventfd", errno));
+    const std::stop_callback on_stop(options.stop,
+                                     [&stopped] { ::eventfd_write(stopped.get(), 1); });
+
+    SystemClock clock;
+    ClientOptions own = client_.options();
+    own.pauses_timeouts_between_turns = true;
+    Client client(std::move(own), clock, system_entropy());
+    WallTime::duration offset{};
+    Instant next_reading{};
+    const auto time = [&] {
+      if (clock.now() < next_reading) return clock.wall() + offset;
+      // Without the cluster's time, an expiry may be reported late, but never wrongly.
+      if (const Result<WallTime> read = cluster_time()) offset = *read - clock.wall();
+      next_reading = clock.now() + 1min;
+      return clock.wall() + offset;
+    };
+    BlockingWatch watch(client,
+                        {.keyspace = db_.keyspace_,
+                         .keys = options.keys,
+                         .from = prefix,
+                         .to = after_prefix(prefix),
+                         .timeout = db_.shared_->timeout},
+                        time);
+
+    for (bool has_begun = false; !options.stop.stop_requested();) {
+      const WatcherActions actions = watch.next(1min, stopped.get());
+      std::vector<Event> events = events_of(actions);
+      if (!events.empty() && !std::exchange(has_begun, true))
+        events.insert(events.begin(), {.reason = "the watch begins"});
+      for (const Event& event : events)
+        if (options.stop.stop_requested() || !on_event(event)) return {};
+      if (!actions.failure) continue;
+      const auto& [answer, detail] = *actions.failure;
+      KV_TRY(check_keyspace(answer, detail));
+      return fail(error_of_read(answer, detail));
+    }
+    return {};
   }
 
   /// Returns a recent reading of the cluster's time. The question needs a connection of its own.
@@ -309,8 +442,29 @@ Result<std::vector<std::string>> Db::get_all(std::string_view key) const {
 Result<Db::Expiry> Db::get_expiry(std::string_view key) const {
   KV_ASSIGN(const Record record, Call(*this).read(key));
   if (record.siblings.empty()) return fail(ErrorKind::not_found, printable(key) + ": no such key");
-  const std::optional<WallTime> expiry = last_expiry(record);
-  return expiry ? Expiry(std::in_place, expiry->time_since_epoch()) : Expiry();
+  return expiry_of(record);
+}
+
+Result<Db::Versioned> Db::get_versioned(std::string_view key) const {
+  Call call(*this);
+  KV_ASSIGN(const Record record, call.read(key));
+  KV_TRY(call.check_is_cp(record, "versions"));
+  KV_ASSIGN(std::string value, value_of(key, record));
+  return Versioned{std::move(value), context_to_text(record.context)};
+}
+
+Result<Db::Version> Db::put_if_absent(std::string_view key, std::string_view value, Ttl ttl) const {
+  return Call(*this).write_if(key, nullptr, value, ttl);
+}
+
+Result<Db::Version> Db::put_if_unchanged(std::string_view key, const Version& version,
+                                         std::string_view value, Ttl ttl) const {
+  return Call(*this).write_if(key, &version, value, ttl);
+}
+
+Status Db::remove_if_unchanged(std::string_view key, const Version& version) const {
+  KV_TRY(Call(*this).write_if(key, &version, std::nullopt, {}));
+  return {};
 }
 
 Status Db::put(std::string_view key, std::string_view value, Ttl ttl) const {
@@ -344,23 +498,36 @@ std::vector<Status> Db::remove_many(const std::vector<std::string>& keys) const 
 Result<Db::Value> Db::update(std::string_view key,
                              const std::function<Result<Value>(const Value&)>& change,
                              Ttl ttl) const {
-  return Call(*this).read_modify_write(key, ttl, [&](const Record& record) -> Result<Value> {
-    if (record.kind == RecordKind::linearizable) return change(only_value(record));
-    return fail(ErrorKind::invalid, "keyspace " + keyspace_ +
-                                        " has no atomic updates: use one made with kv-keyspace "
-                                        "create NAME --kind cp, or use merge()");
-  });
+  Call call(*this);
+  return call.read_modify_write(
+      key, ttl, Call::Edit::value, [&](const Record& record) -> Result<Value> {
+        KV_TRY(call.check_is_cp(record, "atomic updates", ", or use merge()"));
+        return change(only_value(record));
+      });
+}
+
+Result<int64_t> Db::add(std::string_view key, int64_t amount, Ttl initial_ttl) const {
+  Call call(*this);
+  int64_t sum = 0;
+  KV_TRY(call.read_modify_write(
+      key, initial_ttl, Call::Edit::counter, [&](const Record& record) -> Result<Value> {
+        KV_TRY(call.check_is_cp(record, "counters"));
+        KV_ASSIGN(sum, integer_sum(key, only_value(record).value_or("0"), amount));
+        return std::to_string(sum);
+      }));
+  return sum;
 }
 
 Result<Db::Value> Db::merge(
     std::string_view key,
     const std::function<Result<Value>(const std::vector<std::string>&)>& combine, Ttl ttl) const {
-  return Call(*this).read_modify_write(key, ttl, [&](const Record& record) -> Result<Value> {
-    if (record.kind != RecordKind::last_write_wins) return combine(all_values(record));
-    return fail(ErrorKind::invalid, "keyspace " + keyspace_ +
-                                        " is lww, where a merge could undo another write: use "
-                                        "put(), or a keyspace without --lww");
-  });
+  return Call(*this).read_modify_write(
+      key, ttl, Call::Edit::value, [&](const Record& record) -> Result<Value> {
+        if (record.kind != RecordKind::last_write_wins) return combine(all_values(record));
+        return fail(ErrorKind::invalid, "keyspace " + keyspace_ +
+                                            " is lww, where a merge could undo another write: use "
+                                            "put(), or a keyspace without --lww");
+      });
 }
 
 Status Db::scan(const ScanOptions& options,
@@ -400,6 +567,11 @@ Status Db::transact(const std::vector<std::string>& keys,
   } while (pause.wait());
   return fail(ErrorKind::conflict,
               "others kept changing the keys until the timeout; nothing was stored");
+}
+
+Status Db::watch(const WatchOptions& options,
+                 const std::function<bool(const Event&)>& on_event) const {
+  return Call(*this).watch(options, on_event);
 }
 
 }  // namespace kv

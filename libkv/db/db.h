@@ -12,10 +12,11 @@
 // Errors. A Result or Status is true on success, like std::expected. Otherwise error().what is a
 // message for a person, and error().kind is one of these values of kv::ErrorKind:
 //
-//   not_found    The key does not exist. Only get(), get_many() and get_expiry() return this.
+//   not_found    The key does not exist. Only the calls whose names begin with `get` return this.
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
-//   conflict     The key has siblings, or others kept changing it. Nothing was stored.
+//   conflict     A condition has failed, the key has siblings, or others kept changing it. Nothing
+//                was stored.
 //   denied       The cluster rejects the client's key, or the client's role forbids the call.
 //   invalid      An argument or setting is wrong, so a retry will not help. If the keyspace does
 //                not exist, the message begins with "no keyspace".
@@ -40,6 +41,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -88,6 +90,39 @@ class Db {
   using Value = std::optional<std::string>;
   using Values = std::map<std::string, Value>;
 
+  /// Names one write of a key in a cp keyspace, and never returns. It is the text that kv-http and
+  /// the commands call the context.
+  using Version = std::string;
+  struct Versioned {
+    std::string value;
+    Version version;
+  };
+
+  /// A watch follows 1 to 1,000 `keys`, or else all keys with the `prefix`, which may be empty.
+  struct WatchOptions {
+    std::vector<std::string> keys = {};
+    std::optional<std::string> prefix = {};
+    std::stop_token stop = {};  ///< Lets another thread end the watch.
+  };
+  struct Event {
+    enum class Kind : uint8_t {
+      reset,      ///< Forget all keys. A put of each follows, and then `synced`.
+      put,        ///< The key has these values now.
+      remove,     ///< The key was deleted or has expired.
+      synced,     ///< The state is complete.
+      warning,    ///< Too few members answer, so changes may be late. The watch keeps trying.
+      recovered,  ///< They answer again.
+    };
+    Kind kind = Kind::reset;
+    std::string key = {};
+    std::vector<std::string> values = {};  ///< More than one only if the key has siblings.
+    Expiry expiry = {};
+    /// The watched values may differ from before. It is false for the initial state, and for a put
+    /// that has changed only the expiry. After a later reset, only `synced` can have it.
+    bool changes_values = false;
+    std::string reason = {};  ///< For a reset or a warning.
+  };
+
   /// Reads the settings and keys. It does not connect, so it succeeds while the cluster is down.
   /// Errors: invalid; io (a file cannot be read); denied (other users may read the secret key).
   [[nodiscard]] static Result<Db> open(const Options& options);
@@ -112,6 +147,21 @@ class Db {
 
   /// Deletes the key. It is not an error if the key does not exist.
   [[nodiscard]] Status remove(std::string_view key) const;
+
+  /// Returns the key's value with its version. The keyspace must be of `--kind cp`, as for the
+  /// three calls below. Errors: not_found.
+  [[nodiscard]] Result<Versioned> get_versioned(std::string_view key) const;
+
+  /// These write only if the key does not exist, or still has this version. The puts return the new
+  /// version. Errors: conflict, if the condition does not hold.
+  ///
+  ///   if (const auto mine = db.put_if_absent("job:7", host)) db.remove_if_unchanged("job:7",
+  ///   *mine);
+  [[nodiscard]] Result<Version> put_if_absent(std::string_view key, std::string_view value,
+                                              Ttl ttl = {}) const;
+  [[nodiscard]] Result<Version> put_if_unchanged(std::string_view key, const Version& version,
+                                                 std::string_view value, Ttl ttl = {}) const;
+  [[nodiscard]] Status remove_if_unchanged(std::string_view key, const Version& version) const;
 
   /// These do what get(), put() and remove() do, for any number of keys and many times faster than
   /// a loop. They return one result for each element, in the same order.
@@ -139,6 +189,15 @@ class Db {
   [[nodiscard]] Result<Value> update(std::string_view key,
                                      const std::function<Result<Value>(const Value&)>& change,
                                      Ttl ttl = {}) const;
+
+  /// Atomically adds to a counter in a cp keyspace, and returns the sum. A missing key counts as 0,
+  /// and gets `initial_ttl`. An existing key keeps its expiry, so this counts calls in a window:
+  ///
+  ///   db.add("calls:ann", 1, std::chrono::minutes(1));
+  ///
+  /// Errors: invalid, if the value or the sum is not an integer of 64 bits.
+  [[nodiscard]] Result<int64_t> add(std::string_view key, int64_t amount,
+                                    Ttl initial_ttl = {}) const;
 
   /// Like update(), but also for ap keyspaces, unless they are `--lww`. `combine` receives what
   /// get_all() would return, and its result replaces exactly those siblings. A concurrent write
@@ -170,6 +229,19 @@ class Db {
   /// that stays the same is written only if it expires, and `ttl` moves that expiry later.
   [[nodiscard]] Status transact(const std::vector<std::string>& keys,
                                 const std::function<Status(Values&)>& change, Ttl ttl = {}) const;
+
+  /// Calls `on_event` with the state of the keys, and then with each change, until it returns false
+  /// or a stop is requested. The first event is a reset.
+  ///
+  ///   db.watch({.prefix = "web/"}, [&](const kv::Db::Event& event) { return mirror.apply(event);
+  ///   });
+  ///
+  /// Once writes to a key stop, the last event about it is its state. States in between may be
+  /// skipped, and there is no order between keys (kv-watch(1)). Each watch has its own connections.
+  /// Errors: unavailable, only if it cannot begin; invalid, also if the keyspace is dropped;
+  /// denied.
+  [[nodiscard]] Status watch(const WatchOptions& options,
+                             const std::function<bool(const Event&)>& on_event) const;
 
  private:
   struct Shared;

@@ -42,6 +42,7 @@ class SharedClient {
   void run_many(Batch batch);
   /// Other threads may call only its now(), sleep(), contacts() and keys().
   const Client& client() const { return client_; }
+  const ClientOptions& options() const { return options_; }
 
  private:
   struct Call {

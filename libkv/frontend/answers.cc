@@ -1,5 +1,6 @@
 #include "libkv/frontend/answers.h"
 
+#include "libkv/frontend/missing_keyspace.h"
 #include "libkv/protocol/messages/detail_codes.h"
 
 namespace kv {
@@ -45,13 +46,14 @@ ErrorKind kind_of(Answer answer) {
 }  // namespace
 
 Error error_of(Answer answer, const std::string& detail) {
-  return {kind_of(answer), detail.empty() ? in_words(answer) : detail, code_of(answer, detail)};
+  return {
+      kind_of(answer), detail.empty() ? in_words(answer) : detail,
+      answer == Answer::too_many_siblings ? ErrorCode::too_many_siblings : code_of(answer, detail)};
 }
 
 Error error_of_read(Answer answer, const std::string& detail) {
-  Error error = error_of(answer, detail);
-  if (answer == Answer::not_found && !detail.empty()) error.kind = ErrorKind::invalid;
-  return error;
+  if (lacks_keyspace(answer, detail)) return {ErrorKind::invalid, detail, ErrorCode::no_keyspace};
+  return error_of(answer, detail);
 }
 
 Error error_of_change(Answer answer, const std::string& detail) {

@@ -1,5 +1,6 @@
 room_sources += files(
   'answers.cc',
+  'blocking_watch.cc',
   'client_setup.cc',
   'missing_keyspace.cc',
   'put_ttl.cc',

@@ -12,7 +12,8 @@ bool lacks_keyspace(Answer answer, const std::string& detail) {
 Error missing_keyspace(const std::string& name) {
   const std::string shown = printable(name);
   return {ErrorKind::invalid,
-          "no keyspace " + shown + ": kv-keyspace create " + shown + " makes it"};
+          "no keyspace " + shown + ": kv-keyspace create " + shown + " makes it",
+          ErrorCode::no_keyspace};
 }
 
 }  // namespace kv

@@ -27,6 +27,14 @@ Status check_expiry_options(const ExpiryOptions& options, const std::string& pre
   return check_ttl(prefix + "ttl", options.ttl);
 }
 
+Status check_initial_ttl(const std::optional<Duration>& ttl, const ExpiryOptions& options,
+                         const std::string& prefix) {
+  if (ttl && options.is_set())
+    return fail(ErrorKind::invalid, prefix + "initial-ttl cannot be combined with " + prefix +
+                                        "ttl or " + prefix + "no-expiry");
+  return check_ttl(prefix + "initial-ttl", ttl);
+}
+
 std::optional<WallTime> last_expiry(const Record& record) {
   std::optional<WallTime> expiry = WallTime::min();
   for (const Sibling& sibling : record.siblings)

@@ -31,6 +31,10 @@ struct ExpiryOptions {
 /// `prefix` is "--" or "?". Errors: invalid.
 Status check_expiry_options(const ExpiryOptions& options, const std::string& prefix = "--");
 
+/// Checks --initial-ttl, which applies only if an edit creates its key. Errors: invalid.
+Status check_initial_ttl(const std::optional<Duration>& ttl, const ExpiryOptions& options,
+                         const std::string& prefix = "--");
+
 /// Returns when the last sibling expires; none if one never does.
 std::optional<WallTime> last_expiry(const Record& record);
 

@@ -44,9 +44,54 @@ inline HttpResponse text_response(unsigned status, const std::string& message) {
   return {status, {{"Content-Type", "text/plain; charset=utf-8"}}, SharedBytes(message + "\n")};
 }
 
+/// Every error has this header. Programs compare its codes, so they never change.
+inline constexpr const char* kErrorHeader = "Kv-Error";
+
+/// Returns the code of an error that has no more specific one.
+constexpr const char* error_code_for(unsigned status) {
+  switch (status) {
+    case 400:
+      return "invalid";
+    case 401:
+      return "unauthorized";
+    case 403:
+      return "denied";
+    case 404:
+      return "no_key";
+    case 405:
+      return "wrong_method";
+    case 410:
+      return "stale_cursor";
+    case 411:
+      return "length_required";
+    case 412:
+      return "condition_failed";
+    case 413:
+    case 431:
+      return "too_large";
+    case 422:
+      return "lines_rejected";
+    case 503:
+      return "unavailable";
+    case 504:
+      return "unknown_outcome";
+    case 507:
+      return "size_limit";
+    default:
+      return "internal";
+  }
+}
+
+/// Returns an error with a more specific code than that of its status.
+inline HttpResponse text_response(unsigned status, const char* code, const std::string& message) {
+  HttpResponse response = text_response(status, message);
+  response.headers.emplace_back(kErrorHeader, code);
+  return response;
+}
+
 /// Returns status 503, which promises that nothing was stored.
-inline HttpResponse busy_response(const std::string& message) {
-  HttpResponse response = text_response(503, message);
+inline HttpResponse busy_response(const std::string& message, const char* code = "overloaded") {
+  HttpResponse response = text_response(503, code, message);
   response.headers.emplace_back("Retry-After", "1");
   return response;
 }
@@ -123,6 +168,11 @@ class HttpExchange {
  private:
   void start(HttpResponse response, Stream stream) {
     if (is_closed_ || response_) return;
+    const auto is_code = [](const auto& each) {
+      return std::string_view(each.first) == kErrorHeader;
+    };
+    if (response.status >= 400 && std::ranges::none_of(response.headers, is_code))
+      response.headers.emplace_back(kErrorHeader, error_code_for(response.status));
     response_ = std::move(response);
     stream_ = stream;
     notify();

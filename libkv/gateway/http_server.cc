@@ -309,7 +309,7 @@ void MicroServer::accept_all(const Listener& listener) {
     if (!make_room()) {
       constexpr BytesView kRefusal =
           "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\n"
-          "Content-Length: 21\r\n\r\ntoo many connections\n";
+          "Kv-Error: overloaded\r\nContent-Length: 21\r\n\r\ntoo many connections\n";
       if (!options_.certificate)
         ::send(socket.get(), kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++counters_.rejected;
@@ -459,8 +459,8 @@ MHD_Result MicroServer::take_head(Connection& connection, const char* method, co
     refusal = text_response(431, "the headers or cookies are too large");
     // There may be no room even for this response.
     constexpr BytesView kRefusal =
-        "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\nContent-Length: "
-        "0\r\n\r\n";
+        "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\n"
+        "Kv-Error: too_large\r\nContent-Length: 0\r\n\r\n";
     if (!options_.certificate) {
       ::send(connection.socket, kRefusal.data(), kRefusal.size(), MSG_NOSIGNAL);
       ++counters_.responses[refusal->status];

@@ -37,7 +37,7 @@ _kv_actions() {
 }
 
 _kv_keyspaces() {
-  kv-keyspace list --timeout 500ms 2>/dev/null | awk 'NR > 1 { print $1 }'
+  kv-keyspace list --no-sizes --timeout 500ms 2>/dev/null | awk 'NR > 1 { print $1 }'
 }
 
 # The first keys that begin with $1, as the shell wants them written. They are those of the keyspace

@@ -9,7 +9,7 @@ function __kv_keys
 end
 
 function __kv_keyspaces
-    kv-keyspace list --timeout 500ms 2>/dev/null | awk 'NR > 1 { print $1 }'
+    kv-keyspace list --no-sizes --timeout 500ms 2>/dev/null | awk 'NR > 1 { print $1 }'
 end
 
 # The actions that a command's help names, such as kv-member's.

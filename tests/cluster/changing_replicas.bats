@@ -15,7 +15,7 @@ replicas_of() {
   kv-keyspace create flags --kind cp
   kv-keyspace create pair --n 2
   pairs 100 "$(printf %01000d 1)" | kv-put --tsv --w all
-  kv-keyspace list --json >before
+  kv-keyspace list --no-sizes --json >before
 
   assert_exit 2 kv-keyspace alter flags --n 4 </dev/null
   grep -E 'default +N=3 R=2 W=2 +N=4 R=3 W=3 +1 member$' err
@@ -26,7 +26,7 @@ replicas_of() {
   assert_equal "$(jq -c '[[.keyspaces[].name], .slots_copied, .slots_dropped, .needs_confirmation]' plan)" \
     '[["flags","default"],0,8,true]'
   jq -e '.bytes_dropped >= 100000 and .bytes_dropped < 110000 and .bytes_copied == 0' plan
-  kv-keyspace list --json | cmp before -
+  kv-keyspace list --no-sizes --json | cmp before -
 
   # The keyspace that appears during the question was not in the plan.
   run_until_question 'kv-keyspace alter pair --n 1'

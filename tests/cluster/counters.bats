@@ -21,3 +21,20 @@ load commands
   assert_exit 2 kv-update n --add 1
   assert_equal "$(kv-get n)" text
 }
+
+@test "--initial-ttl applies only if the update creates the key" {
+  use_shared_cluster 1 --partitions 4
+  KV_KEYSPACE+=-cp
+  kv-keyspace create "$KV_KEYSPACE" --kind cp
+  local first
+  kv-update n --add 1 --initial-ttl 1h
+  first=$(kv-get --meta n | jq -e .expiry)
+  kv-update n --add 1 --initial-ttl 1h
+  assert_equal "$(kv-get --meta n | jq -c '[.value, .expiry]')" "[\"2\",$first]"
+  kv-put lasting 1
+  kv-update lasting --add 1 --initial-ttl 1h
+  assert_equal "$(kv-get --meta lasting | jq .expiry)" null
+  assert_exit 2 kv-update n --add 1 --initial-ttl 1h --ttl 1h
+  assert_exit 2 kv-update n --add 1 --initial-ttl 0
+  assert_exit 2 kv-update n --initial-ttl 1h
+}

@@ -36,6 +36,75 @@ scanned_keys() {
   fails_with "invalid: keyspace ${KV_KEYSPACE}lww is lww" join k "in=${KV_KEYSPACE}lww"
 }
 
+@test "conditional writes succeed once, and share their versions with the commands" {
+  use_shared_cluster
+  fails_with "invalid: keyspace $KV_KEYSPACE has no versions" get_versioned k
+  fails_with "invalid: keyspace $KV_KEYSPACE has no conditional puts" put_if_absent k v
+  use_cp_keyspace
+  fails_with 'not found' get_versioned k
+  local first second
+  first=$(db put_if_absent k one ttl=3600000)
+  [[ $(db get_expiry k) != '(none)' ]]
+  fails_with conflict put_if_absent k lost
+  assert_equal "$(db get_versioned k)" "one $first"
+  assert_equal "$(kv-get --meta k | jq -r .context)" "$first"
+  second=$(db put_if_unchanged k "$first" one)
+  fails_with conflict put_if_unchanged k "$first" lost
+  fails_with conflict remove_if_unchanged k "$first"
+  fails_with 'invalid: nonsense is not a version' remove_if_unchanged k nonsense
+  fails_with invalid put_if_unchanged k '' lost
+  db remove_if_unchanged k "$second"
+  fails_with conflict remove_if_unchanged k "$second"
+  assert_exit 1 db put_if_absent k mine threads=8
+  assert_equal "$(wc -l <out)" 1
+}
+
+@test "a counter loses no addition, and gets its ttl only when it is created" {
+  use_shared_cluster
+  fails_with "invalid: keyspace $KV_KEYSPACE has no counters" count n 1
+  use_cp_keyspace
+  kv-keyspace alter "$KV_KEYSPACE" --ttl 9h
+  assert_equal "$(db count n -5 ttl=3600000)" -5
+  local expiry
+  expiry=$(db get_expiry n)
+  ((expiry < $(date +%s) + 7200))
+  db count n 1 ttl=7200000 threads=4 times=10 timeout=60000 >/dev/null
+  assert_equal "$(db count n 0) $(db get_expiry n)" "35 $expiry"
+  echo 9223372036854775806 | kv-put n
+  fails_with 'invalid: n: the sum' count n 2
+  assert_equal "$(db count n 1)" 9223372036854775807
+  for value in 0.5 '' text; do
+    kv-put n "$value"
+    fails_with 'invalid: n: the value' count n 1
+  done
+}
+
+@test "a watch reports the state, changes, renewals and expiry, and ends by its callback or its token" {
+  start_cluster 3 --partitions 4
+  use_cp_keyspace
+  kv-put web/1 a
+  db watch prefix=web/ at=web/end >events 3>&- &
+  local watcher=$!
+  after() { "${@:2}" && await 30 grep -qx "$1" events; }
+  await 30 grep -q synced events
+  kv-put other 1
+  after 'put web/1 a expires' kv-update web/1 --ttl 1h
+  kv-cluster kill 1
+  after 'put! web/1 b expires' kv-put --ttl 1h web/1 b --timeout 30s
+  after 'remove! web/1' kv-update web/1 --ttl 300ms
+  kv-put web/end x
+  wait "$watcher"
+  assert_equal "$(head -n 3 events | xargs)" 'reset put web/1 a synced'
+  assert_exit 1 grep other events
+
+  # The hook lets the other thread wait until the watch is quiet.
+  db watch other stop_at=other 'during=until grep -q synced stopped; do sleep 0.01; done' >stopped
+  assert_equal "$(xargs <stopped)" 'reset put other 1 synced'
+  fails_with 'invalid: a watch needs' watch
+  fails_with 'invalid: a watch needs' watch k prefix=
+  fails_with 'invalid: no keyspace nowhere' watch k in=nowhere
+}
+
 @test "calls for many keys give each key its own result, and a key's last write wins" {
   use_shared_cluster
   export KV_ROUTING=true

@@ -13,6 +13,7 @@
 //   busy_forks=N   forks N children while another thread repeats the call; each makes the call
 //   at_exit=CMD    at exit, a global object runs this shell command and makes the call again
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdlib>
 #include <fstream>
@@ -138,6 +139,27 @@ Status call_many(const Db& db, const Arguments& arguments) {
   return {};
 }
 
+/// Prints a line for each event. It ends at an event of the key `at`, or stops after one of the key
+/// `stop_at` from another thread.
+Status watch(const Db& db, const Arguments& arguments) {
+  constexpr std::array kNames = {"reset", "put", "remove", "synced", "warning", "recovered"};
+  std::stop_source stop;
+  std::future<bool> stopper;
+  const Db::WatchOptions options{{arguments.words.begin() + 1, arguments.words.end()},
+                                 arguments.text("prefix"),
+                                 stop.get_token()};
+  return db.watch(options, [&](const Db::Event& event) {
+    std::cout << kNames.at(std::to_underlying(event.kind)) << (event.changes_values ? "!" : "");
+    if (!event.key.empty()) std::cout << ' ' << event.key;
+    for (const std::string& value : event.values) std::cout << ' ' << value;
+    std::cout << (event.expiry ? " expires\n" : "\n") << std::flush;
+    if (event.key == arguments.text("stop_at"))
+      stopper = std::async(std::launch::async,
+                           [&] { return run_hook(arguments) && stop.request_stop(); });
+    return event.key != arguments.text("at");
+  });
+}
+
 Status call(const Db& db, const Arguments& arguments) {
   const std::string& name = arguments.words.at(0);
   if (name.ends_with("_many")) return call_many(db, arguments);
@@ -145,7 +167,21 @@ Status call(const Db& db, const Arguments& arguments) {
   if (name == "join") return join(db, arguments);
   if (name == "transfer") return transfer(db, arguments);
   if (name == "scan") return scan(db, arguments);
+  if (name == "watch") return watch(db, arguments);
   const std::string& key = arguments.words.at(1);
+  const auto word = [&arguments](size_t index) { return arguments.words.at(index); };
+  if (name == "count")
+    return db.add(key, std::stoll(word(2)), arguments.ttl()).transform([](int64_t sum) {
+      std::cout << sum;
+    });
+  if (name == "get_versioned")
+    return db.get_versioned(key).transform(
+        [](const auto& got) { print_line(got.value + " " + got.version); });
+  if (name == "put_if_absent")
+    return db.put_if_absent(key, word(2), arguments.ttl()).transform(print_line);
+  if (name == "put_if_unchanged")
+    return db.put_if_unchanged(key, word(2), word(3), arguments.ttl()).transform(print_line);
+  if (name == "remove_if_unchanged") return db.remove_if_unchanged(key, word(2));
   if (name == "get")
     return db.get(key).transform([](const std::string& value) { std::cout << value; });
   if (name == "get_all")

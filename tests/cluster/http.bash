@@ -11,6 +11,7 @@ expect() {
   : >body
   got=$(curl -sS -m 60 --globoff -D head -o body -w '%{http_code}' "$@" "$url$path")
   [[ $got == "$status" ]] || fail "$path $*: $got and not $status: $(head -c 500 body)"
+  ((got < 400)) || [[ $(header kv-error) ]] || fail "$path $*: $got lacks the header Kv-Error"
 }
 
 # put STATUS PATH VALUE [CURL OPTION…]

@@ -73,6 +73,71 @@ load http
   expect 200 "/v1/$ap/cart"
 }
 
+@test "status 412 has the present value and its tag, with which the write can be repeated" {
+  use_http 3
+  head -c 1048576 /dev/urandom >large
+  expect 204 "/v1/$cp/a?ttl=1h" -T large
+  local tag
+  tag=$(header etag)
+  put 412 "/v1/$cp/a" lost -H 'If-None-Match: *'
+  cmp body large
+  assert_equal "$(header etag) $(header kv-error)" "$tag condition_failed"
+  [[ $(header kv-expiry) ]]
+  put 204 "/v1/$cp/a" two -H "If-Match: $tag"
+  expect 412 "/v1/$cp/a" -H "If-Match: $tag"
+  assert_equal "$(<body)" two
+  expect 412 "/v1/$cp/a" -X DELETE -H "If-Match: $tag"
+  assert_equal "$(<body)" two
+  expect 204 "/v1/$cp/a" -X DELETE -H "If-Match: $(header etag)"
+  put 412 "/v1/$cp/a" lost -H "If-Match: $tag"
+  assert_equal "$(header etag)$(<body)" 'a: no such key'
+  put 204 "/v1/$cp/a" three -H "Kv-Context: $(header kv-context)"
+  assert_equal "$(kv-get --keyspace "$cp" a)" three
+}
+
+@test "Kv-Error tells the errors of one status apart" {
+  use_http 1
+  code_is() { expect "${@:2}" && assert_equal "$(header kv-error)" "$1"; }
+  code_is no_key 404 "/v1/$ap/a"
+  code_is no_route 404 /nowhere
+  code_is invalid 400 "/v1/$ap/a?tll=1h"
+  local path
+  for path in a '?prefix' '?count' 'a?watch'; do code_is no_keyspace 400 "/v1/missing/$path"; done
+  for path in '' '?get' '?txn' '?delete'; do code_is no_keyspace 400 "/v1/missing/$path" --data '{"key":"a","value":"1"}'; done
+  code_is no_keyspace 400 '/v1/missing/a?add=1' -X POST
+  code_is lines_rejected 422 "/v1/$ap/" --data nonsense
+  while curl -fs -X PUT --data "$RANDOM$RANDOM" "$url/v1/$ap/a?sibling"; do :; done
+  code_is too_many_siblings 400 "/v1/$ap/a?sibling" -X PUT --data more
+}
+
+@test "?count counts a range over many pages" {
+  use_http 3
+  local space
+  for space in "$ap" "$cp"; do
+    seq -f 'k%05g	v' 12000 | kv-put --keyspace "$space" --tsv
+    kv-del --keyspace "$space" k00100
+    counts() { expect 200 "/v1/$space/?count&$1" && assert_equal "$(<body)" "$2"; }
+    counts '' 11999
+    counts prefix=k001 99
+    counts 'from=k00010&to=k00020' 10
+    counts limit=7 7
+    counts prefix=none 0
+    counts 'from=b&to=a' 0
+  done
+  expect 400 "/v1/$ap/?count&cursor"
+  expect 400 "/v1/$ap/k00001?count"
+}
+
+@test "a quiet watch sends a space, and never an empty line" {
+  use_http 1
+  watch_into lines "/v1/$ap/a?watch"
+  await 60 grep -qx ' ' lines
+  kv-put a 1
+  await 60 grep -q '^ *{"event":"put"' lines
+  assert_exit 1 grep -x ' *' lines
+  assert_equal "$(jq -r .event lines | xargs)" 'reset synced put'
+}
+
 @test "an entity tag that a compressing proxy has changed still names its value, and no other" {
   use_http 1
   local form space tag
@@ -155,7 +220,8 @@ load http
   kv-del app/a
   kv-put --keyspace "$cp" --ttl 1h leader me
   await 60 grep -q delete lines
-  assert_equal "$(jq -r '.event + " " + .key' lines | xargs)" 'put app/a synced delete app/a'
+  assert_equal "$(jq -r '.event + " " + .key' lines | xargs)" 'reset put app/a synced delete app/a'
+  head -n 1 events | grep '^data: {"event":"reset"'
   await 60 grep -q '^data: {"event":"put","key":"leader","value":"me"' events
   kv-put --keyspace "$cp" --ttl 200ms leader me
   await 60 grep -qx 'data: {"event":"delete","key":"leader"}' events

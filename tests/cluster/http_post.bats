@@ -237,6 +237,22 @@ END
   metric_is kv_http_streams 24
 }
 
+@test "?initial-ttl applies only to the addition that creates a counter" {
+  use_http 1
+  expiry_of() { expect 200 "/v1/$cp/$1" && header kv-expiry; }
+  local first
+  post 200 "/v1/$cp/n?add=1&initial-ttl=1h" /dev/null
+  first=$(expiry_of n)
+  [[ $first ]]
+  curl -fs --parallel --parallel-immediate -X POST "$url/v1/$cp/n?add=1&initial-ttl=2h#[1-20]" >/dev/null
+  assert_equal "$(expiry_of n) $(<body)" "$first 21"
+  put 204 "/v1/$cp/lasting" 1
+  post 200 "/v1/$cp/lasting?add=1&initial-ttl=1h" /dev/null
+  assert_equal "$(expiry_of lasting)" ''
+  post 400 "/v1/$cp/n?add=1&initial-ttl=1h&ttl=1h" /dev/null
+  put 400 "/v1/$cp/n?initial-ttl=1h" 0
+}
+
 @test "a bulk load that is refused as a whole stores nothing" {
   use_http 1 'memory = "1MiB"'
   records 10000 >many
@@ -328,7 +344,7 @@ END
   post 200 "/v1/$ap/?get" one
   kv-get --jsonl - <one | cmp - body
   watch_into events "/v1/$ap/large?watch"
-  head -n 1 events | jq -c '{key, value}' | cmp - wanted
+  sed -n 2p events | jq -c '{key, value}' | cmp - wanted
 }
 
 @test "kv-put and a bulk load keep the same rejects, whose retry loses no sibling and no time to live" {

@@ -145,7 +145,7 @@ lose_node_directories() {
   assert_exit 0 kv-keyspace alter sessions --r 1 --w 3
   grep 'kv-wait --settled waits for that' err
   assert_equal "$(settings_of sessions)" '[3,2,3]'
-  kv-keyspace list | grep -E '^sessions +ap +3 +1 +3 .* R=2$'
+  kv-keyspace list --no-sizes | grep -E '^sessions +ap +3 +1 +3 .* R=2$'
   await 30 status_is 'any(.findings[]; .code == "quorums-change" and (.evidence | test("waits for member 3")))'
 
   # Without any kv-repair, member 3 keeps its old values.

@@ -29,8 +29,21 @@ load commands
   # Columns of their own, only where there is something in them.
   assert_exit 0 kv-keyspace create sessions --ttl 5m --lww
   grep -qE '^sessions .* 5m +yes$' out
-  assert_exit 0 kv-keyspace list
+  assert_exit 0 kv-keyspace list --no-sizes
   grep -qE '^carts .* - +-$' out
+}
+
+@test "kv-keyspace list and show have the keys and the size, also while a member is down" {
+  start_cluster 4 --partitions 8
+  kv-keyspace create locks --kind cp
+  seq -f 'k%03g	123456' 200 | kv-put --tsv --w all
+  sizes() { kv-keyspace "$@" | awk '{ print $1, $(NF - 1), $NF }' | xargs; }
+  await 30 eval '[[ $(sizes list) == "NAME KEYS SIZE default 200 1.95KiB locks 0 0B" ]]'
+  assert_equal "$(kv-keyspace show default --json | jq -c '[.keys, .bytes, .is_estimate]')" '[200,2000,false]'
+  kv-cluster kill 4
+  assert_regex "$(sizes show default)" '^NAME KEYS SIZE default ~[12][0-9][0-9] ~'
+  assert_equal "$(kv-keyspace list --no-sizes --json | jq 'any(has("keys"))')" false
+  assert_exit 2 kv-keyspace create more --no-sizes
 }
 
 # puts_until FILE: puts keys one after another until the file is there; prints how many failed.
@@ -94,7 +107,7 @@ has_hints() {
 
 @test "kv-keyspace: what is refused, and how" {
   use_shared_cluster 3 --partitions 8
-  kv-keyspace list >before
+  kv-keyspace list --no-sizes >before
   assert_exit 1 kv-keyspace show carts
   assert_message 'there is no keyspace carts'
   assert_exit 2 kv-keyspace create default
@@ -122,7 +135,7 @@ has_hints() {
   assert_exit 2 kv-keyspace alter default --r 4
   assert_message 'between 1 and N=3'
   assert_exit 2 kv-keyspace alter carts --r 1
-  assert_exit 0 kv-keyspace list
+  assert_exit 0 kv-keyspace list --no-sizes
   diff before out
 }
 

@@ -225,7 +225,11 @@ END
   expect 400 "$path" --data-binary "$changes" -H 'If-Match: *'
   expect 204 "$path" --data-binary "$changes"
   expect 412 "$path" --data-binary "${changes/95/0}"
-  grep -q '^bob: ' body
+  assert_equal "$(jq -c '[.key, .value]' body)" '["bob","105"]'
+  expect 204 "$path" --data-binary "$(<body)"
+  expect 412 "$path" --data-binary '{"key":"eve","if_present":true,"value":1}'
+  assert_equal "$(jq -c '[.key, .value]' body)" '["eve",null]'
+  expect 204 "$path" --data-binary "$(jq -c '.value = 0' body)"
   expect 422 "${path%txn}" --data-binary '{"key":"ann","if_absent":true,"value":0}'
   assert_exit 2 kv-put --jsonl <<<'{"key":"ann","if_absent":true,"value":0}'
   assert_exit 2 kv-del --jsonl <<<'{"key":"bob","if_value":"9"}'

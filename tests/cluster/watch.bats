@@ -137,6 +137,36 @@ END
   await 30 grep -q 'the command ended with exit code 3' watch.err
 }
 
+@test "a renewal runs --exec only with --renewals, also across a reset" {
+  start_cluster 1 --partitions 4
+  kv-keyspace create services --kind cp
+  export KV_KEYSPACE=services
+  kv-put --ttl 1h web/1 first
+  start_watch --prefix web/ --stdin --exec 'cat >>given; echo >>runs'
+  assert_exit 2 kv-watch web/1 --renewals
+  kv-update web/1 --ttl 2h
+  await 30 eval '(($(grep -c first events) == 2))'
+  # The watcher learns of this renewal only by listing the keys again.
+  kill -STOP "$watcher"
+  kv-cluster restart 1
+  kv-update web/1 --no-expiry --timeout 30s
+  kill -CONT "$watcher"
+  await 30 eval '(($(grep -c synced events) == 2))'
+  kv-put --ttl 1h web/1 first
+  await 30 eval '(($(grep -c first events) == 4))'
+  kv-put --ttl 1h web/1 second
+  await 30 grep -qs second given
+  await 30 test -s runs
+  assert_equal "$(wc -l <runs)" 1
+  assert_equal "$(jq -r '.value // .event' given | xargs)" 'reset first synced second'
+  kill "$watcher"
+
+  start_watch web/1 --once --renewals --exec 'touch renewed'
+  kv-update web/1 --ttl 2h
+  wait "$watcher"
+  assert_file_exist renewed
+}
+
 @test "mistakes and missing rights are refused" {
   start_cluster 1 --partitions 4 --encrypted
   assert_exit 2 kv-watch

@@ -3,7 +3,7 @@
 # of a release's programs, and tests/cluster/released.bats compares it with that of today's.
 
 print_keyspaces() {
-  kv-keyspace list --json | jq -c '.[]'
+  kv-keyspace list --json | jq -c '.[] | del(.keys, .bytes, .is_estimate)'
 }
 
 # A line for each sibling. Its context is left out, because that may change while the value stays.

@@ -10,7 +10,7 @@
 #include "libkv/command/admin/move_wait.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/report_path.h"
-#include "libkv/command/status/metrics_text.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/command/status/remedies.h"
 #include "libkv/ring/full_replicas.h"
 #include "libkv/ring/ring_report.h"

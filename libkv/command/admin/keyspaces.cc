@@ -12,6 +12,7 @@
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/command/status/reported_map.h"
 #include "libkv/command/status/space.h"
 #include "libkv/command/text_table.h"
@@ -215,6 +216,20 @@ Result<Report> keyspace_of(const Report& keyspaces, const std::string& name) {
   return fail(ErrorKind::not_found, "there is no keyspace " + name);
 }
 
+void add_sizes(Session& session, Report* keyspaces) {
+  const Result<ClusterSurvey> found =
+      survey_with_sizes(session.client(), session.clock(),
+                        {.timeout = session.settings().timeout, .unheard_timeout = 100ms});
+  if (!found) return;
+  const std::map<std::string, KeyspaceSize> sizes = keyspace_sizes(*found);
+  Report all = Report::array();
+  for (Report keyspace : keyspaces->elements()) {
+    add_size(sizes, &keyspace);
+    all.append(std::move(keyspace));
+  }
+  *keyspaces = std::move(all);
+}
+
 void add_what_waits(Session& session, Report* keyspace) {
   uint64_t records = 0, told = 0;
   std::set<uint64_t> members;
@@ -305,6 +320,13 @@ auto flag_cell(const char* name) {
   return [name](const Report& keyspace) { return flag_at(keyspace, {name}) ? "yes" : "-"; };
 }
 
+auto size_cell(const char* name, std::string (*text_of)(uint64_t)) {
+  return [=](const Report& keyspace) -> std::string {
+    if (keyspace.find(name) == nullptr) return "-";
+    return (flag_at(keyspace, {"is_estimate"}) ? "~" : "") + text_of(number_at(keyspace, {name}));
+  };
+}
+
 bool counts_no_fallbacks(const Report& keyspace) {
   return flag_at(keyspace, {"strict"}) || text_at(keyspace, {"kind"}) == "cp";
 }
@@ -350,6 +372,8 @@ std::string keyspaces_text(const Report& keyspaces) {
       return "R=" + replicas_text(*keyspace.find("now"), "r");
     return keyspace.find("pending") != nullptr ? "pending" : "-";
   });
+  add_column("KEYS", size_cell("keys", [](uint64_t keys) { return std::to_string(keys); }));
+  add_column("SIZE", size_cell("bytes", size_text));
   TextTable table(std::move(rows[0]));
   for (size_t i = 1; i < rows.size(); ++i) table.add(std::move(rows[i]));
   return table.text();

@@ -63,6 +63,8 @@ inline bool has_ttl(const Report& keyspace) {
   return ttl != nullptr && ttl->as_real().value_or(0) > 0;
 }
 
+/// Adds keys, bytes and is_estimate to each keyspace of the list that kv-nodes have counted.
+void add_sizes(Session& session, Report* keyspaces);
 /// Adds dead_records, about how many deleted and expired records of its partitions are on the
 /// disks, and purges_wait_for, the members that hold their purge up. With a size limit, it also
 /// adds limit_used_ratio.

@@ -73,6 +73,7 @@ Result<std::optional<msg::ClientPut>> next_put(Session& session, const UpdateOpt
   put.value = SharedBytes(std::move(changed));
   set_expiry_of_edit(options.expiry, got.record, options.add ? Renewal::none : Renewal::by_keyspace,
                      &put);
+  if (!is_there && options.initial_ttl) set_expiry({options.initial_ttl}, &put);
   require_unchanged(got.record, &put);
   return put;
 }
@@ -88,6 +89,7 @@ Result<ExitCode> update(const UpdateOptions& options, const ClientFlags& flags,
     return fail(ErrorKind::invalid, "--add " + printable(*options.add) +
                                         ": not a decimal number such as 1, -5 or 0.25");
   KV_TRY(check_expiry_options(options.expiry));
+  KV_TRY(check_initial_ttl(options.initial_ttl, options.expiry));
   KV_ASSIGN(Session session, Session::open(flags));
   for (ConflictPause pause(session.client(), session.settings().timeout);;) {
     msg::ClientGet get = session.request<msg::ClientGet>();

@@ -22,6 +22,7 @@ struct UpdateOptions {
   std::optional<std::string> add;   ///< Without this or `with`, only the expiry changes.
   bool print = false, if_present = false, allows_empty = false;
   ExpiryOptions expiry;
+  std::optional<Duration> initial_ttl;  ///< For a key that the update creates.
 };
 
 ExitCode run_update(const UpdateOptions& options, const ClientFlags& flags,

@@ -9,13 +9,13 @@
 
 #include "libkv/base/json_text.h"
 #include "libkv/cli/output.h"
-#include "libkv/client/watcher.h"
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/keys/shown_record.h"
 #include "libkv/command/keys/watch_exec.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
 #include "libkv/frontend/answers.h"
+#include "libkv/frontend/blocking_watch.h"
 #include "libkv/frontend/put_ttl.h"
 
 namespace kv {
@@ -55,51 +55,31 @@ class WatchLoop {
  public:
   WatchLoop(const WatchOptions& options, Session& session, const Messages& messages)
       : options_(options),
-        session_(session),
         messages_(messages),
-        watcher_(target_of(options, session.settings()),
-                 session.client().next_put_id().client | 1) {}
+        watch_(session.client(), target_of(options, session.settings()),
+               [&session] { return session.cluster_time(); }),
+        exec_(options, session.clock(), messages) {}
 
   /// Returns after a failure, or after the first change with --once.
   Status run() {
     while (true) {
-      WatcherActions actions;
-      watcher_.on_tick(now(), &actions);
-      for (auto& [number, reply] : std::exchange(replies_, {})) {
-        const WallTime wall = expires(reply) ? session_.cluster_time() : WallTime();
-        if (!actions.failure) watcher_.on_reply(number, std::move(reply), now(), wall, &actions);
-      }
-      KV_TRY(perform(std::move(actions)));
-      KV_ASSIGN(const bool is_over, exec_.run_if_due(watcher_.is_quiet()));
+      const WatcherActions actions = watch_.next(200ms);
+      KV_TRY(report(actions));
+      KV_ASSIGN(const bool is_over, exec_.run_if_due(watch_.is_quiet()));
       if (is_over) return {};
-      const Instant wake = std::min(watcher_.next_wake(), now() + 200ms);
-      session_.client().turn(replies_.empty() ? wake - std::min(wake, now()) : Duration::zero());
-      if (replies_.empty()) end_if_unread();
+      if (actions.events.empty()) end_if_unread();
     }
   }
 
  private:
-  Instant now() { return session_.clock().now(); }
-
-  /// Asking for the cluster's time costs a request, so that is done only when it is needed.
-  static bool expires(const ClientReply& reply) {
-    const auto* got = std::get_if<msg::GetDone>(&reply);
-    return got != nullptr && std::ranges::any_of(got->record.siblings, [](const Sibling& each) {
-             return each.expiry.has_value();
-           });
-  }
-
-  Status perform(WatcherActions actions) {
-    for (auto& [number, request] : actions.requests)
-      session_.client().start(std::move(request), [this, id = number](ClientReply reply) {
-        replies_.emplace_back(id, std::move(reply));
-      });
-    session_.client().flush();
+  Status report(const WatcherActions& actions) {
     for (const WatchEvent& event : actions.events) {
       const std::string line = watch_line(event, options_.keys_only);
       KV_TRY(output_.write(line));
       KV_TRY(exec_.note(event, line));
-      if (event.is_change && options_.once && !options_.retry && !options_.feeds_stdin) break;
+      if (exec_.counts_as_change(event) && options_.once && !options_.retry &&
+          !options_.feeds_stdin)
+        break;
     }
     KV_TRY(output_.flush());
     if (actions.trouble)
@@ -112,12 +92,10 @@ class WatchLoop {
   }
 
   const WatchOptions& options_;
-  Session& session_;
   const Messages& messages_;
-  Watcher watcher_;
+  BlockingWatch watch_;
   Output output_;
-  std::vector<std::pair<uint64_t, ClientReply>> replies_;
-  WatchExec exec_{options_, session_.clock(), messages_};
+  WatchExec exec_;
 };
 
 }  // namespace
@@ -147,8 +125,9 @@ ExitCode run_watch(const WatchOptions& options, const ClientFlags& flags,
     return tell_usage(messages, "nothing to watch: name keys, or give --prefix ('' for all keys)");
   if (!options.keys.empty() && options.prefix)
     return tell_usage(messages, "keys and --prefix exclude each other");
-  if (!options.command && (options.initial || options.retry || options.feeds_stdin))
-    return tell_usage(messages, "--initial, --retry and --stdin need --exec");
+  if (!options.command &&
+      (options.initial || options.retry || options.feeds_stdin || options.renewals))
+    return tell_usage(messages, "--initial, --renewals, --retry and --stdin need --exec");
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
   const Status ended = WatchLoop(options, *session, messages).run();

@@ -19,7 +19,8 @@ struct WatchOptions {
   bool keys_only = false;
   bool once = false;
   std::optional<std::string> command;
-  bool initial = false, retry = false, feeds_stdin = false;  ///< These need a command.
+  // These need a command.
+  bool initial = false, renewals = false, retry = false, feeds_stdin = false;
   Replicas r;
   bool strict = false;
 };

@@ -43,10 +43,13 @@ Status WatchExec::note(const WatchEvent& event, BytesView line) {
     is_synced_ = false;
     lines_.reset();
   }
-  has_seen_change_ = has_seen_change_ || event.is_change;
-  if (options_.feeds_stdin && (has_begun_ || options_.initial || has_seen_change_))
+  const bool is_change = counts_as_change(event);
+  has_seen_change_ = has_seen_change_ || is_change;
+  // The lines of renewals that cause no run would pile up without end.
+  const bool is_left_out = event.is_change && !is_change && !ends_state;
+  if (options_.feeds_stdin && !is_left_out && (has_begun_ || options_.initial || has_seen_change_))
     KV_TRY(keep_line(line));
-  const bool causes_run = event.is_change || (ends_state && options_.initial && !has_begun_);
+  const bool causes_run = is_change || (ends_state && options_.initial && !has_begun_);
   if (causes_run && !due_) due_ = clock_.now() + kCommandDelayMax;
   // The change may be the fix for what made the command fail.
   if (causes_run) retry_at_ = std::min(retry_at_, clock_.now() + kRetryPauseMin);

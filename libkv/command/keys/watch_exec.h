@@ -17,6 +17,10 @@ class WatchExec {
   WatchExec(const WatchOptions& options, Clock& clock, const Messages& messages)
       : options_(options), clock_(clock), messages_(messages) {}
 
+  /// Returns true if the event runs the command, or ends --once.
+  bool counts_as_change(const WatchEvent& event) const {
+    return event.is_change && (!event.is_renewal || !options_.command || options_.renewals);
+  }
   /// `line` is what kv-watch has printed for the event. Errors: io.
   Status note(const WatchEvent& event, BytesView line);
   /// Runs the command if it is due. `is_quiet`: all known changes are printed. Returns true if

@@ -6,6 +6,7 @@
 #include "libkv/command/report_path.h"
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/impairments.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/command/status/space.h"
 
 namespace kv {
@@ -26,17 +27,6 @@ uint64_t count_moving_replicas(const Report& ring) {
       for (const Report& slot : elements_at(row, {"slots"}))
         moving += number_at(slot, {"successor"}) != 0 ? 1 : 0;
   return moving;
-}
-
-uint64_t count_replicas_of(const Report& keyspace, const Report& ring) {
-  uint64_t replicas = 0;
-  for (const Report& placement : elements_at(ring, {"placements"})) {
-    if (number_at(placement, {"placement"}) != number_at(keyspace, {"placement"})) continue;
-    for (const Report& row : elements_at(placement, {"rows"}))
-      for (const Report& slot : elements_at(row, {"slots"}))
-        replicas += number_at(slot, {"owner"}) != 0 ? 1 : 0;
-  }
-  return replicas;
 }
 
 void add_proof_metrics(const Report& status, MetricsPage* page) {
@@ -134,40 +124,6 @@ void add_cluster_metrics(const ClusterSurvey& survey, MetricsPage* page) {
     if (const Report* node = each.status->find("node"))
       page->add_histogram("kv_node_sync_duration_seconds", member, *node, "sync");
   }
-}
-
-std::map<std::string, KeyspaceSize> keyspace_sizes(const ClusterSurvey& survey) {
-  std::map<uint64_t, std::pair<uint64_t, KeyspaceSize>> sums;
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.status || is_declared_dead(survey, member.member)) continue;
-    for (const Report& count : elements_at(*member.status, {"node", "keyspaces"})) {
-      auto& [partitions, size] = sums[number_at(count, {"id"})];
-      partitions += number_at(count, {"partitions"});
-      size.keys += number_at(count, {"keys"});
-      size.bytes += number_at(count, {"bytes"});
-      size.expiring += number_at(count, {"expiring"});
-    }
-  }
-  std::map<std::string, KeyspaceSize> sizes;
-  for (const Report& keyspace : elements_at(survey.ring, {"keyspaces"})) {
-    const auto& [partitions, size] = sums[number_at(keyspace, {"id"})];
-    if (partitions == 0) continue;
-    const double factor = static_cast<double>(number_at(survey.ring, {"partitions"})) /
-                          static_cast<double>(partitions);
-    const auto scaled = [factor](uint64_t sum) {
-      return static_cast<uint64_t>(std::llround(factor * static_cast<double>(sum)));
-    };
-    sizes[text_at(keyspace, {"name"})] = {scaled(size.keys), scaled(size.bytes),
-                                          scaled(size.expiring),
-                                          partitions != count_replicas_of(keyspace, survey.ring)};
-  }
-  return sizes;
-}
-
-bool is_census_new(const ClusterSurvey& survey) {
-  return std::ranges::any_of(survey.members, [](const MemberSurvey& member) {
-    return member.status && flag_at(*member.status, {"node", "census_is_new"});
-  });
 }
 
 }  // namespace kv

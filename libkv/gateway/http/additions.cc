@@ -100,7 +100,8 @@ msg::ClientPut Additions::add_up(const msg::GetDone& got, Batch* batch, Batch* w
       exchange.respond(text_response(
           400, "?add needs a cp keyspace: make one with kv-keyspace create NAME --kind cp"));
     } else if (!exists && exchange.request.header("if-match") != nullptr) {
-      exchange.respond(text_response(412, printable(key) + ": no such key"));
+      each.route.follows_conflict = true;
+      exchange.respond(response_to_get(each.route, exchange.request, got));
     } else if (sums_bytes > kSumsBytesMax) {
       later.push_back(std::move(each));
     } else if (Result<std::string> sum = add_to_value(key, put.value.view(), each.route.addend);
@@ -109,6 +110,7 @@ msg::ClientPut Additions::add_up(const msg::GetDone& got, Batch* batch, Batch* w
     } else {
       put.value = each.sum = SharedBytes(std::move(*sum));
       sums_bytes += put.value.size();
+      if (!exists && batch->empty()) lifetime.ttl = each.route.initial_ttl;
       if (each.route.lifetime.is_set()) lifetime = each.route.lifetime;
       batch->push_back(std::move(each));
     }

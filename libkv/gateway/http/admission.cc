@@ -72,8 +72,8 @@ std::optional<HttpResponse> admit(const HttpSettings& settings, const HttpReques
     if (contains(settings.origins, *origin)) {
       common_headers->emplace_back("Access-Control-Allow-Origin", *origin);
       common_headers->emplace_back("Access-Control-Expose-Headers",
-                                   "ETag, Kv-Context, Kv-Cursor, Kv-Expiry, Kv-Rejected, "
-                                   "Kv-Stored, Kv-Warning, Retry-After");
+                                   "ETag, Kv-Context, Kv-Cursor, Kv-Error, Kv-Expiry, "
+                                   "Kv-Rejected, Kv-Stored, Kv-Warning, Retry-After");
       if (request.method == "OPTIONS") return preflight_response();
     } else if (!is_own_origin(*origin, host) && console_file(path) == nullptr) {
       return text_response(403, "pages of " + printable(*origin) +

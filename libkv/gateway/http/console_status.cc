@@ -2,7 +2,7 @@
 
 #include "libkv/command/status/cluster_status.h"
 #include "libkv/command/status/cluster_traffic.h"
-#include "libkv/command/status/metrics_text.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/command/status/ring_text.h"
 #include "libkv/command/status/space.h"
 
@@ -31,10 +31,7 @@ Report console_keyspaces(const ClusterSurvey& survey) {
   Report all = Report::array();
   for (Report keyspace : elements_at(survey.ring, {"keyspaces"})) {
     const std::string name = text_at(keyspace, {"name"});
-    if (const auto size = sizes.find(name); size != sizes.end()) {
-      keyspace.set("keys", size->second.keys).set("bytes", size->second.bytes);
-      keyspace.set("is_estimate", size->second.is_estimate);
-    }
+    add_size(sizes, &keyspace);
     if (const auto use = uses.find(name); use != uses.end())
       keyspace.set("limit_used_ratio", use->second.ratio);
     all.append(std::move(keyspace));

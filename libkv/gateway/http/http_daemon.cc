@@ -214,7 +214,7 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
     case Route::Kind::add:
       return additions_.begin(std::move(*route), exchange);
     case Route::Kind::transaction:
-      return begin_transaction(*route, exchange, link_);
+      return begin_transaction(*route, exchange, link_, streams_);
     case Route::Kind::get:
     case Route::Kind::load:
     case Route::Kind::batch_get:
@@ -236,10 +236,13 @@ void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exc
   if (!link_.has_room_for(value.size() + streams_.held_bytes()))
     return exchange->respond(
         busy_response("the values that are being written are over http.memory; retry"));
-  link_.send(std::move(*put),
-             [exchange, value, route = std::move(route)](const ClientReply& reply) {
-               exchange->respond(response_to_put(route, value, std::get<msg::PutDone>(reply)));
-             });
+  link_.send(
+      std::move(*put), [this, exchange, value, route = std::move(route)](const ClientReply& reply) {
+        const auto& done = std::get<msg::PutDone>(reply);
+        if (done.answer == Answer::conflict)
+          return streams_.show_conflict(route.keyspace, route.key.value_or(""), false, exchange);
+        exchange->respond(response_to_put(route, value, done));
+      });
 }
 
 void HttpDaemon::add_metrics(MetricsPage* page) const {

@@ -2,6 +2,7 @@
 
 #include "libkv/base/hash.h"
 #include "libkv/base/hex.h"
+#include "libkv/base/json_text.h"
 #include "libkv/cli/setting_text.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
@@ -47,6 +48,10 @@ bool lists_tag(const std::string& header, const std::string& tag) {
   });
 }
 
+bool is_overload(const Error& error) {
+  return error.kind == ErrorKind::busy || error.code == ErrorCode::overloaded;
+}
+
 HttpResponse key_error(const Route& route, Answer answer, const std::string& detail, Error error) {
   if (lacks_keyspace(answer, detail)) return error_response(missing_keyspace(route.keyspace));
   HttpResponse response = error_response(error);
@@ -57,17 +62,21 @@ HttpResponse key_error(const Route& route, Answer answer, const std::string& det
   return response;
 }
 
+/// Returns the status for a read of the value with this tag.
+unsigned status_of_read(const HttpRequest& request, const std::string& tag) {
+  const std::string* wanted = request.header("if-match");
+  if (wanted != nullptr && !lists_tag(*wanted, tag)) return 412;
+  const std::string* known = request.header("if-none-match");
+  return known != nullptr && lists_tag(*known, tag) ? 304 : 200;
+}
+
 HttpResponse value_response(const HttpRequest& request, const Record& record,
                             const std::string& context) {
   const Sibling& sibling = record.siblings.front();
   const std::string tag =
       entity_tag(record.kind == RecordKind::linearizable, context, sibling.value.view());
-  const std::string* wanted = request.header("if-match");
-  if (wanted != nullptr && !lists_tag(*wanted, tag))
-    return text_response(412, "the value does not have the entity tag of If-Match");
-  const std::string* known = request.header("if-none-match");
   // A 304 has the value only for its Content-Length: the server sends no body with it.
-  HttpResponse response{known != nullptr && lists_tag(*known, tag) ? 304u : 200u,
+  HttpResponse response{status_of_read(request, tag),
                         {{"Content-Type", "application/octet-stream"}, {"ETag", tag}},
                         sibling.value};
   if (sibling.expiry) response.headers.emplace_back("Kv-Expiry", time_text(*sibling.expiry));
@@ -108,6 +117,10 @@ HttpResponse error_response(const Error& error) {
   const auto with = [&error](unsigned status) { return text_response(status, error.what); };
   switch (error.kind) {
     case ErrorKind::invalid:
+      if (error.code == ErrorCode::no_keyspace)
+        return text_response(400, "no_keyspace", error.what);
+      if (error.code == ErrorCode::too_many_siblings)
+        return text_response(400, "too_many_siblings", error.what);
       return with(400);
     case ErrorKind::denied:
       return with(error.code == ErrorCode::size_limit ? 507 : 403);
@@ -119,7 +132,9 @@ HttpResponse error_response(const Error& error) {
       return with(504);
     case ErrorKind::unavailable:
     case ErrorKind::busy:
-      return busy_response(error.what);
+      return busy_response(error.what, is_overload(error) ? "overloaded" : "unavailable");
+    case ErrorKind::corrupt:
+      return text_response(500, "corrupt", error.what);
     default:
       return with(500);
   }
@@ -143,7 +158,11 @@ HttpResponse response_to_get(const Route& route, const HttpRequest& request,
   const bool is_missing = done.answer == Answer::not_found && done.detail.empty();
   const std::string context = context_to_text(done.record.context);
   HttpResponse response;
-  if (done.answer != Answer::ok) {
+  if (is_missing && route.follows_conflict && route.siblings) {
+    JsonLine line;
+    line.bytes("key", route.key.value_or("")).null("value").text("context", context);
+    response = {412, {{"Content-Type", kJsonLinesType}}, SharedBytes(line.line())};
+  } else if (done.answer != Answer::ok) {
     response = key_error(route, done.answer, done.detail, error_of_read(done.answer, done.detail));
     if (!is_missing) return response;
   } else if (lists_siblings(route, done)) {
@@ -151,6 +170,7 @@ HttpResponse response_to_get(const Route& route, const HttpRequest& request,
   } else {
     response = value_response(request, done.record, context);
   }
+  if (route.follows_conflict) response.status = 412;
   response.headers.emplace_back("Kv-Context", context);
   response.headers.emplace_back("Cache-Control", "no-cache");
   return response;

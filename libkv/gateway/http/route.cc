@@ -105,6 +105,7 @@ Status read_write_options(Query& query, Route* route) {
     if (!decimal_sum("0", route->addend))
       return fail(ErrorKind::invalid, "?add=" + printable(route->addend) +
                                           ": not a decimal number such as 1, -5 or 0.25");
+    KV_TRY(query.value("initial-ttl", parse_duration, &route->initial_ttl));
   } else if (route->kind != Kind::transaction) {
     KV_TRY(query.value("w", parse_replicas, &route->replicas));
     if (route->kind == Kind::remove || route->kind == Kind::batch_delete) return {};
@@ -115,6 +116,7 @@ Status read_write_options(Query& query, Route* route) {
   KV_TRY(query.flag("no-expiry", &route->lifetime.never));
   if (route->keeps_expiry && route->lifetime.never)
     return fail(ErrorKind::invalid, "?keep-expiry and ?no-expiry exclude each other");
+  KV_TRY(check_initial_ttl(route->initial_ttl, route->lifetime, "?"));
   return check_expiry_options(route->lifetime, "?");
 }
 
@@ -156,7 +158,7 @@ bool asks_for_range(const Query& query, bool watches) {
     return std::ranges::any_of(names, [&query](const char* name) { return query.has(name); });
   };
   return has_any({"prefix", "from", "to"}) ||
-         (!watches && has_any({"limit", "cursor", "reverse", "keys", "expiry"}));
+         (!watches && has_any({"limit", "cursor", "reverse", "keys", "expiry", "count"}));
 }
 
 Status read_read_options(Query& query, Route* route) {
@@ -175,6 +177,10 @@ Status read_read_options(Query& query, Route* route) {
     KV_TRY(query.flag("reverse", &route->reverse));
     KV_TRY(query.value("limit", parse_number, &route->limit));
     KV_TRY(read_cursor(query, route));
+    KV_TRY(query.flag("count", &route->counts));
+    if (route->counts && (route->is_page || route->keys_only || route->expiry || route->siblings))
+      return fail(ErrorKind::invalid,
+                  "?count cannot be combined with ?cursor, ?keys, ?expiry or ?siblings");
   }
   if (is_complete) return {};
   // A misspelt or misplaced parameter is the more likely fault.
@@ -332,7 +338,8 @@ std::expected<Route, HttpResponse> route_of(const HttpRequest& request) {
   const bool is_data = path.starts_with(kData);
   const std::optional<Kind> page = is_data ? std::nullopt : kind_of_page(path);
   if (!is_data && !page)
-    return std::unexpected(text_response(404, "no such page; keys are at /v1/KEYSPACE/KEY"));
+    return std::unexpected(
+        text_response(404, "no_route", "no such page; keys are at /v1/KEYSPACE/KEY"));
 
   const size_t mark = target.find('?');
   Result<Query> query = Query::parse(mark == std::string_view::npos ? "" : target.substr(mark + 1));

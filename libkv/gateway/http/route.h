@@ -45,10 +45,14 @@ struct Route {
   bool is_page = false;                 ///< A scan with ?cursor.
   std::optional<PageStart> page_start;  ///< The first page has none.
   ExpiryOptions lifetime;
-  uint8_t replicas = 0;  ///< R or W; 0: the keyspace's.
+  std::optional<Duration> initial_ttl;  ///< For an addition that creates its key.
+  uint8_t replicas = 0;                 ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;
   bool siblings = false;  ///< A read lists all siblings, and a put adds one.
+  bool counts = false;    ///< A scan returns only the number of its keys.
+  /// A get that shows the key of a write whose condition has failed. Its status is 412.
+  bool follows_conflict = false;
 
   /// Returns the part of `range` that earlier pages have not covered.
   ScanRange unread_range() const;

@@ -1,4 +1,4 @@
-// GET /v1/KEYSPACE/?prefix=P, as one stream or with ?cursor.
+// GET /v1/KEYSPACE/?prefix=P, as one stream, with ?cursor, or with ?count.
 #include <algorithm>
 #include <utility>
 
@@ -13,7 +13,7 @@ ScanCursor cursor_for(const Route& route) {
   msg::ClientScan request;
   request.keyspace = route.keyspace;
   request.reverse = route.reverse;
-  request.keys_only = route.keys_only;
+  request.keys_only = route.keys_only || route.counts;
   request.r = route.replicas;
   request.strict = route.strict;
   return {route.unread_range(), std::move(request), route.limit};
@@ -100,6 +100,23 @@ Task<> scan(Stream& stream) {
   }
   // As with kv-scan, the keys that could be read come before this error.
   if (cursor.doubtful() > 0) co_return co_await stream.end_with(doubtful_error(cursor));
+  co_await stream.finish();
+}
+
+/// Reads the keys of all pages, and responds with their number.
+Task<> count_range(Stream& stream) {
+  ScanCursor cursor = cursor_for(stream.route);
+  uint64_t count = 0;
+  while (!cursor.is_over()) {
+    const Stream::Reply reply = co_await stream.read(cursor.request());
+    const auto& page = std::get<msg::ScanDone>(reply.message);
+    if (const Status taken = cursor.take(page); !taken)
+      co_return co_await stream.end_with(taken.error());
+    if (cursor.doubtful() > 0) co_return co_await stream.end_with(doubtful_error(cursor));
+    count += page.records.size();
+  }
+  stream.head = {200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}};
+  stream.text.append(std::to_string(count) + "\n");
   co_await stream.finish();
 }
 

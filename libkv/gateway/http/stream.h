@@ -138,6 +138,7 @@ HttpResponse response_to_small_get(const StreamContext& context, const Route& ro
 Task<> get_key(Stream& stream, size_t value_bytes);
 Task<> scan(Stream& stream);
 Task<> scan_page(Stream& stream);
+Task<> count_range(Stream& stream);
 Task<> watch(Stream& stream);
 Task<> batch_get(Stream& stream);
 Task<> bulk_load(Stream& stream);

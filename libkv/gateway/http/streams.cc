@@ -20,6 +20,7 @@ Task<> task_for(Stream& stream, size_t value_bytes) {
     case Route::Kind::get:
       return get_key(stream, value_bytes);
     case Route::Kind::scan:
+      if (stream.route.counts) return count_range(stream);
       return stream.route.is_page ? scan_page(stream) : scan(stream);
     case Route::Kind::watch:
       return watch(stream);
@@ -60,6 +61,20 @@ void Streams::begin(Route route, std::shared_ptr<HttpExchange> exchange) {
       route.kind == Route::Kind::get && context_.recent_value_bytes <= Stream::kSmallBytes;
   if (expects_small_value) return get_small_value(std::move(route), std::move(exchange));
   begin_task(std::move(route), std::move(exchange));
+}
+
+void Streams::show_conflict(std::string keyspace, BytesView key, bool as_line,
+                            std::shared_ptr<HttpExchange> exchange) {
+  if (exchange->is_closed()) return;
+  exchange->only_reads = true;
+  Route route;
+  route.kind = Route::Kind::get;
+  route.keyspace = std::move(keyspace);
+  route.key = key;
+  route.siblings = as_line;
+  route.follows_conflict = true;
+  context_.scheduler.set_now(context_.link.now());
+  begin(std::move(route), std::move(exchange));
 }
 
 /// A small value never waits for memory, and a task with its stream would cost a tenth of the rate

@@ -20,6 +20,10 @@ class Streams {
 
   /// REQUIRES: the route is a get, a scan, a watch, a bulk load or another batch.
   void begin(Route route, std::shared_ptr<HttpExchange> exchange);
+  /// Reads the key whose condition has failed, and responds with 412 and its present value: as a
+  /// GET does, or as a line of JSON.
+  void show_conflict(std::string keyspace, BytesView key, bool as_line,
+                     std::shared_ptr<HttpExchange> exchange);
   /// Ends all watches and batches of writes, now and from now on. Reads go on.
   void begin_stop();
   /// Ends the present watches, which would otherwise outlive the token that admitted them.

@@ -43,7 +43,7 @@ HttpResponse response_to_transaction(const KeyspaceName& origin, const std::vect
 }  // namespace
 
 void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& exchange,
-                       ClientLink& link) {
+                       ClientLink& link, Streams& streams) {
   const size_t bytes = exchange->request.body.size();
   if (bytes > kTransactionBodyMax)
     return exchange->respond(text_response(413, "the body is over the limit of " +
@@ -54,10 +54,12 @@ void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& 
         busy_response("the values that are being written are over http.memory; retry"));
   Result<msg::ClientTxn> txn = transaction_for(route, exchange->request);
   if (!txn) return exchange->respond(error_response(txn.error()));
-  auto respond = [&link, exchange, keyspace = route.keyspace,
+  auto respond = [&link, &streams, exchange, keyspace = route.keyspace,
                   reads = read_keys_of(*txn)](const ClientReply& reply) {
-    exchange->respond(
-        response_to_transaction({link.cluster(), keyspace}, reads, std::get<msg::PutDone>(reply)));
+    const auto& done = std::get<msg::PutDone>(reply);
+    if (done.answer == Answer::conflict && !done.records.empty())
+      return streams.show_conflict(keyspace, done.records[0].key.view(), true, exchange);
+    exchange->respond(response_to_transaction({link.cluster(), keyspace}, reads, done));
   };
   link.send(std::move(*txn), std::move(respond));
 }

@@ -16,6 +16,7 @@ namespace kv::http {
 namespace {
 
 constexpr const char* kEventsType = "text/event-stream";
+constexpr Duration kHeartbeatInterval = 15s;
 
 /// The replies that the watcher has not seen yet, with the numbers of their requests.
 using Inbox = std::vector<std::pair<uint64_t, Stream::Reply>>;
@@ -90,7 +91,7 @@ Task<> watch(Stream& stream) {
   Watcher watcher(target_for(stream.route, context.timeout), context.random.next() | 1);
   Inbox inbox;
   TaskGroup fetches;
-  Instant next_heartbeat{};
+  Instant next_heartbeat = Instant::max();
 
   while (!stream.interruption) {
     const Instant now = context.scheduler.now();
@@ -101,18 +102,24 @@ Task<> watch(Stream& stream) {
       if (!actions.failure)
         watcher.on_reply(number, std::move(reply.message), now, context.link.wall(), &actions);
 
+    // A client that has reconnected must forget its keys, and need not know that it has.
+    if (!stream.has_begun() && !stream.interruption && (!actions.events.empty() || actions.trouble))
+      append_event(stream, {.kind = WatchEvent::Kind::reset, .reason = "the watch begins"},
+                   sends_events);
     for (const WatchEvent& event : actions.events) {
       if (!stream.interruption) append_event(stream, event, sends_events);
       if (stream.is_full()) co_await stream.flush();
     }
     if (actions.trouble && stream.route.warnings)
       stream.text.append(framed(trouble_line(*actions.trouble), sends_events));
-    if (now >= next_heartbeat) {
-      // Proxies close a quiet connection. JSON Lines has no comments that could prevent it.
-      if (sends_events && stream.has_begun()) stream.text.append(":\n\n");
-      next_heartbeat = now + 15s;
+    // Proxies close a quiet connection. Every JSON parser skips a space before the next line,
+    // whereas some fail on an empty line.
+    if (now >= next_heartbeat && stream.text.empty())
+      stream.text.append(sends_events ? ":\n\n" : " ");
+    if (!stream.text.empty() || (stream.has_begun() && !actions.events.empty())) {
+      co_await stream.flush();
+      next_heartbeat = context.scheduler.now() + kHeartbeatInterval;
     }
-    if (!stream.text.empty() || actions.trouble) co_await stream.flush();
     actions.events.clear();
     replies.clear();
 

@@ -1,13 +1,12 @@
 #include "libkv/gateway/redis/redis_daemon.h"
 
 #include <map>
-#include <thread>
 #include <utility>
 
 #include "libkv/cli/memory_fit.h"
 #include "libkv/command/ask_coordinators.h"
 #include "libkv/command/report_path.h"
-#include "libkv/command/status/metrics_text.h"
+#include "libkv/command/status/keyspace_sizes.h"
 #include "libkv/gateway/client_link.h"
 #include "libkv/gateway/redis/connection/redis_server.h"
 #include "libkv/gateway/redis/fit_keyspace.h"
@@ -55,25 +54,12 @@ ClusterFacts ask_cluster(Client& client, Clock& clock, const RedisSettings& sett
 }
 
 /// Keeps the earlier count of a keyspace for which no member has one.
-KeyCounts ask_for_counts(Client& client, Clock& clock, const RedisSettings& settings,
-                         KeyCounts counts) {
-  // The first question makes the kv-nodes begin to count. The pauses add up to less than INFO
-  // waits.
-  for (const Duration pause : {0ms, 20ms, 40ms, 80ms, 160ms}) {
-    std::this_thread::sleep_for(pause);
-    const Result<ClusterSurvey> found =
-        survey(client, clock, {.timeout = 1s, .with_sizes = true, .unheard_timeout = 100ms});
-    if (!found) break;
-    const std::map<std::string, KeyspaceSize> sizes = keyspace_sizes(*found);
-    for (const auto& [name, size] : sizes) counts.by_keyspace[name] = {size.keys, size.expiring};
-    const auto lacks_count = [&](const Report& keyspace) {
-      const std::string name = text_at(keyspace, {"name"});
-      return !sizes.contains(name) && std::ranges::count(settings.databases, name) > 0;
-    };
-    if (std::ranges::none_of(elements_at(found->ring, {"keyspaces"}), lacks_count) ||
-        found->took > 500ms)
-      break;
-  }
+KeyCounts ask_for_counts(Client& client, Clock& clock, KeyCounts counts) {
+  const Result<ClusterSurvey> found =
+      survey_with_sizes(client, clock, {.timeout = 1s, .unheard_timeout = 100ms});
+  if (found)
+    for (const auto& [name, size] : keyspace_sizes(*found))
+      counts.by_keyspace[name] = {size.keys, size.expiring};
   counts.asked_at = clock.now();
   return counts;
 }
@@ -176,9 +162,9 @@ Status serve_redis(GatewayProcess& process) {
     const auto found = facts->databases.find(keyspace);
     return found != facts->databases.end() ? found->second : DatabaseFacts();
   };
-  const auto count = [client = process.make_client(), &clock = process.session.clock(),
-                      &settings](const KeyCounts& before) {
-    return ask_for_counts(*client, clock, settings, before);
+  const auto count = [client = process.make_client(),
+                      &clock = process.session.clock()](const KeyCounts& before) {
+    return ask_for_counts(*client, clock, before);
   };
   Refreshed<KeyCounts> counts({}, count, 24h, 100ms);
   shared.key_counts.refresh = [&counts] { counts.hurry(); };

@@ -51,7 +51,7 @@ Result<std::unique_ptr<HttpServer>> start_metrics_server(const std::string& endp
     const bool is_for_metrics = request.target.substr(0, request.target.find('?')) == "/metrics";
     exchange->respond(request.reads() && is_for_metrics
                           ? metrics_response(shared, credentials, log)
-                          : text_response(404, "this port has only GET /metrics"));
+                          : text_response(404, "no_route", "this port has only GET /metrics"));
   };
   const GatewaySettings limits{{}, {}, 32, 1u << 20, std::chrono::minutes(5)};
   return HttpServer::start({.limits = limits, .handle = handle}, std::move(listeners), clock, log);

@@ -73,7 +73,8 @@ def read_and_check(kind, method, path, body, keys):
                 assert response.read() == VALUES[keys[0]], path
                 return
             if kind == "watch":
-                while (line := response.readline()) != b'{"event":"synced"}\n':
+                assert json.loads(response.readline())["event"] == "reset", path
+                while (line := response.readline().lstrip(b" ")) != b'{"event":"synced"}\n':
                     assert line, f"{path}: the watch has ended"
                     lines.append(line)
             else:
