@@ -17,6 +17,8 @@ int main(int argc, char** argv) {
               {"--limit", "N", "at most N keys", &options.limit},
               {"--reverse", "", "from the last key to the first; --from stays the lower bound",
                &options.reverse},
+              {"--snapshot", "", "the range as it was at one moment; needs a cp keyspace",
+               &options.snapshot},
               {"--unordered", "", "in no particular order, which is faster", &options.unordered},
               {"--segment", "I/N", "only the I-th of N parts of the keyspace, in no order",
                &options.segment},

@@ -1,7 +1,7 @@
 # The pages for users. The others are about the source tree.
 documents = get_option('datadir') / 'doc' / 'kv'
-install_data('../CHANGELOG.md', 'applications.md', 'backups.md', 'benchmarks.md', 'client.md', 'installation.md', 'metrics.md',
-  'operations.md', 'sizing.md', 'troubleshooting.md', 'tutorial.md', 'upgrading.md',
+install_data('../CHANGELOG.md', 'applications.md', 'backups.md', 'benchmarks.md', 'client.md', 'coordination.md',
+  'installation.md', 'metrics.md', 'operations.md', 'sizing.md', 'troubleshooting.md', 'tutorial.md', 'upgrading.md',
   'versus.svg', install_dir: documents)
 install_data('../examples/member.toml', install_dir: documents / 'examples')
 install_data('../examples/client/main.cc', '../examples/client/meson.build',

@@ -225,6 +225,9 @@ The guarantee has these limits:
 A scan reads R replicas of each key, and is as fresh as a get. It repairs nothing, and is not a snapshot: it may or may not show
 concurrent writes. A cp scan may show a change that is still being agreed on.
 
+A snapshot of a range (*kv-scan --snapshot*) is strictly serializable with all other requests to its cp keyspace. It has exactly the
+keys and values that the range had at one moment during the command, or it fails.
+
 Backups and dumps also read the hints, and do not depend on R (*kv-backup*(1)). *kv-watch*(1) states what a watch promises.
 
 # TIME

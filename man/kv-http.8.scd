@@ -38,6 +38,9 @@ It serves data over TCP only if it has a token or admits all local users; see *A
 :  /v1/_KEYSPACE_/_KEY_?add=_N_
 :  adds to a counter
 |  POST
+:  /v1/_KEYSPACE_/_KEY_?ttl=_DURATION_
+:  renews a key
+|  POST
 :  /v1/_KEYSPACE_/
 :  stores many records
 |  POST
@@ -114,6 +117,14 @@ A write replaces the key's value unconditionally, unless it has one of the follo
 A 412 shows the key as a GET does, with its present value, _ETag_, _Kv-Context_ and _Kv-Expiry_, so a retry needs no further read.
 If the key has no value, there is no _ETag_, and the body is a message. kv-http reads the key just after the condition has failed, so
 the condition may hold again by then. If that read fails, its error replaces the 412.
+
+# RENEWALS
+
+In a cp keyspace, a POST with *?ttl* or *?no-expiry* and no body changes only a key's expiry. It never brings back a key that is missing or has
+expired, and answers 404 then. With _If-Match_ or _Kv-Context_, it gets 412 instead, also if the key has changed.
+
+The response is 204, with the key's new _Kv-Context_. After _If-Match_ with a tag, it also has the new _ETag_. A renewal is a write, so the old
+tag and context no longer match. After 504, the 412 of a retry shows whether the value is still yours.
 
 # COUNTERS
 
@@ -192,10 +203,13 @@ A GET without a key streams a range of keys in order, as *kv-scan --jsonl* does.
 *?siblings*, a key with siblings gets one line in which _value_ is null and _siblings_ is their number. The line of a value that
 expires has its _expiry_, also without *?expiry*.
 
+With *?snapshot*, a scan of a cp keyspace returns the range as it was at one moment, as *kv-scan --snapshot --jsonl* does. The whole range must
+fit into a quarter of _http.memory_, which by default holds about 100,000 small keys; otherwise the status is 413. It excludes *?cursor*.
+
 With *?count*, the body is only the number of keys in the range, up to any *?limit*. kv-http reads all those keys first, and
 responds with an error if it may have missed some.
 
-A scan needs *?cursor*, *?count* or one of these parameters, of which *?siblings* alone is not enough. An empty *?prefix* selects all keys. Without one, the request
+A scan needs *?cursor*, *?snapshot*, *?count* or one of these parameters, of which *?siblings* alone is not enough. An empty *?prefix* selects all keys. Without one, the request
 gets 400, so that a lookup whose key is empty or a dot never returns other keys.
 
 With *?cursor*, the response is one page of up to *?limit* keys, by default 1,000. A page with large values may have fewer. If
@@ -339,13 +353,13 @@ unknown code by its status. The body is a line of text with the reason, except a
 	pages, and start again.
 
 *411* _length\_required_
-	A PUT, or a POST other than *?add*, has neither _Content-Length_ nor chunked encoding. An empty value needs _Content-Length: 0_.
+	A PUT, or a POST without a key, has neither _Content-Length_ nor chunked encoding. An empty value needs _Content-Length: 0_.
 
 *412* _condition\_failed_
 	A condition does not hold. Nothing was stored.
 
 *413*, *431* _too\_large_
-	The value, the bulk load or the headers are too large.
+	The value, the bulk load, the range of a snapshot or the headers are too large.
 
 *422* _lines\_rejected_
 	A bulk load has rejected some lines.

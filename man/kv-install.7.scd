@@ -14,6 +14,8 @@ A cluster needs a shared key, and one command on each host: *kv-setup*(8) under 
 :  a cluster on hosts or in containers, its clients, and how to remove kv
 |  _/usr/share/doc/kv/applications.md_
 :  the gateways for HTTP and Redis clients
+|  _/usr/share/doc/kv/coordination.md_
+:  configuration, service discovery and elections
 |  _/usr/share/doc/kv/operations.md_
 :  monitoring, more and fewer members, and keys
 |  _/usr/share/doc/kv/upgrading.md_

@@ -228,12 +228,12 @@ Treat an unlisted code as _unavailable_ for a read, and as _unknown_ for a write
                 {, takes_word bool, outlined bool, everywhere bool, traced u64, salvage bool,
                 watch watch_ask, span span, until duration, clock u64, queued duration,
                 intents u8, reads_values_once bool, timeout duration, coverage u8,
-                shows_equal bool, reply_bytes_max u64}
+                shows_equal bool, reply_bytes_max u64, is_agreed bool}
 21 ScanDone     id u64, answer, detail text, epoch u64,
                 records list of [key bytes, record record, round u64],
                 more bool, next bytes {, outlined bool, keyspace u32, doubtful u32,
                 watch watch_news, partitions u32, span span, intents intent_news,
-                coverage u8, has_ttl bool, needed_bytes u64}
+                coverage u8, has_ttl bool, needed_bytes u64, newest_epoch u64}
 
 22 Underway     id u64, time duration
 23 Traced       id u64, took duration,
@@ -253,6 +253,7 @@ selects the siblings to replace:
 - 1 replaces exactly those covered by _context_, which comes from an earlier get or successful put. It is _invalid_ for a delete in an
   lww keyspace.
 - 2 replaces none. It is _invalid_ in cp and lww keyspaces.
+- 3 renews a key of a cp keyspace: _value_ must be empty, and the stored one gets the new expiry and version. A missing key is a _conflict_.
 
 The value expires _ttl_ after it is minted; 0 selects the keyspace's ttl, if any. A nonzero _expires\_at_ overrides _ttl_, and
 _never\_expires_ overrides both and the keyspace's ttl.
@@ -285,7 +286,7 @@ txn_key  [key bytes, action u8, value bytes, ttl duration, expires_at time,
 ```
 
 In a cp keyspace, *ClientTxn* checks all conditions and performs all actions atomically. _action_ is 0 to read the key, 1 only to
-check it, 2 to put _value_, 3 to delete it, and 4 to read it without its value. _condition_ is as above, or 4 if the value must
+check it, 2 to put _value_, 3 to delete it, 4 to read it without its value, and 5 to renew it. _condition_ is as above, or 4 if the value must
 equal _expected_. _put_ becomes the version of each changed key; it must be new, and its first half must not be 0. The expiry
 fields are as in *ClientPut*. Send unused fields as 0, empty bytes or [0, 0]. This message moves 5 from _ann_ to a new key:
 
@@ -311,6 +312,10 @@ With _keys\_only_, the records have no siblings. Ignore the reply's _intents_, w
 
 If the id in _keyspace_ changes between pages, the keyspace was emptied or recreated, and the scan is incomplete. If _doubtful_ is
 positive, some partitions were read only from replicas that may lack data.
+
+With _is\_agreed_, a page of a cp keyspace reads each key as a get does. It also lists deleted keys, without a sibling, and each record has
+its version as the context. If a second such scan finds the same versions, and no page of it has a higher _newest\_epoch_ than those of the
+first, the range had these values at each moment between the two. A _newest\_epoch_ of 0 means that the coordinator has ignored the flag.
 
 ## Watches
 

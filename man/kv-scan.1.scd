@@ -21,13 +21,25 @@ user:2  Grace
 On a terminal, control characters and bytes that are not UTF-8 are shown as escapes, such as \\x1b, unless the format has its own.
 Pipes and files get the exact bytes.
 
-A scan is not a snapshot: it may or may not show concurrent changes. It includes every key that exists for the whole scan, or
+Without *--snapshot*, a scan may or may not show concurrent changes. It includes every key that exists for the whole scan, or
 exits 3. If a partition has only replicas that have lost data or are unconfirmed after a restart, a sloppy scan prints what they
 have before it exits 3; *--strict* fails at once.
 
 Each page of an ordered scan searches every partition, unless the range lies within one key group (*kv-keyspace*(1)). With
 *--group-by /*, *--prefix ann/* is within one group, but *--prefix ann* is not. A scan also reads deleted keys until they are
 purged; the reader of a queue can skip them with *--from*.
+
+## Snapshots
+
+In a cp keyspace, *--snapshot* prints exactly the keys and values that the range had at one moment during the command. It shows no part of a
+transaction, and no change that is not yet agreed on. It needs only the role _read_, and a majority of each partition's replicas.
+
+It reads the whole range into memory, up to 1 GiB, before it prints anything or applies *--limit*. Each key needs about 600 bytes beyond its
+own, and so does a deleted one until it is purged. It then reads the range's versions again until nothing has changed, except for up to 1,024 keys
+with 4 MiB, which it reads in a transaction and may briefly lock. If more keep changing until *--timeout*, it exits 3.
+
+With *--jsonl*, each line has its key's _context_ and the field _snapshot_. Such an export can be edited and passed to *kv-txn*(1), and
+cannot overwrite a later change.
 
 ## Incomplete output
 
@@ -65,6 +77,9 @@ something that they need is marked.
 *--reverse*
 	Print in descending order. *--from* is still the lower bound.
 
+*--snapshot*
+	Read the range at one moment; see *Snapshots*. It excludes *--unordered*, *--segment* and *--r*.
+
 *--unordered*
 	Read partition by partition, which is faster for a large range. With *--limit*, any keys may be chosen.
 
@@ -94,7 +109,7 @@ something that they need is marked.
 
 *--siblings*
 	With *--jsonl*: print one line per sibling, with its _dot_ and the _context_ that covers all siblings. *kv-put --jsonl*
-	stores them as siblings again. Only this option prints a context. Without one, writing a line back or deleting its key also
+	stores them as siblings again. Only this option and *--snapshot* print a context. Without one, writing a line back or deleting its key also
 	replaces any value that was written since the scan.
 
 *-0*, *--null*, *--tsv*, *--jsonl*, *--csv*
@@ -133,7 +148,7 @@ something that they need is marked.
 The codes are those of *kv*(7). They also cover these cases:
 
 *2*
-	The format cannot represent a record.
+	The format cannot represent a record. Or a snapshot is too large, or its keyspace is not cp.
 
 *3*
 	Keys may be missing or old: too few complete replicas answered in time, or the keyspace was emptied or recreated. A scan also

@@ -7,7 +7,8 @@ kv-txn - change several keys together, or none of them
 # SYNOPSIS
 
 *kv-txn* _KEY_... *--with* _CMD_ [options]++
-*kv-txn* *--jsonl* [options]
+*kv-txn* *--jsonl* [options]++
+*kv-txn* *--sync* _PREFIX_ _DIRECTORY_|*--jsonl* [options]
 
 # DESCRIPTION
 
@@ -55,14 +56,18 @@ if all conditions hold.
 "delete":true
 	Delete the key.
 
+"ttl":_DURATION_
+	Without a _value_, renew the key: keep its value, and let it expire after this time. The key gets a new context. If it is
+	missing or has expired, that is a failed condition.
+
 A line with only a key prints its _key_, _value_ (null if missing), _context_, _source_ and _expiry_.
 
 A key or value that is not a string stands for its compact JSON. For binary data, use _key\_b64_, _value\_b64_ and
 _if\_value\_b64_. The fields _timestamp_, _size_, _dot_ and _source_ are ignored. Other fields, null values or conditions, and false flags
 are errors.
 
-The lines of *kv-get --snapshot --jsonl* have the field _snapshot_. If the input has one line of a snapshot, it must have a line
-for every key that *kv-get* was given, so a failed stage or a missing key commits nothing. Other lines may be added. To commit a
+The JSON Lines of *kv-get --snapshot* and *kv-scan --snapshot* have the field _snapshot_. If the input has one line of a snapshot, it must have a line
+for every key that *kv-get* was given or *kv-scan* has printed, so a failed stage or a missing key commits nothing. Other lines may be added. To commit a
 part on purpose, delete the field, as with *jq -c 'del(.snapshot)'*. For keys that may be missing, *--with* is simpler.
 
 A line of a snapshot that stores or deletes must keep its _context_, or have _if\_value_ or _if\_absent_ instead. Edit the lines in
@@ -74,7 +79,7 @@ unless its last input fails, so use *jq -s*.
 
 ## Expiry
 
-A line without a _value_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
+A line with neither _value_ nor _ttl_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
 edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live can extend its _expiry_. To give such a line an exact
 time, set its _expiry_ to a time or to _"never"_, and delete its _source_. The value of any other line gets the first of these that is given:
 
@@ -87,6 +92,24 @@ time, set its _expiry_ to a time or to _"never"_, and delete its _source_. The v
 
 To renew the lines of *kv-scan --jsonl* with *--ttl*, first pass them through *jq -c 'del(.expiry)'*.
 
+# SYNC
+
+*--sync* makes the keys that begin with _PREFIX_ equal to its input. It reads a snapshot of them (*kv-scan*(1)), and then, in one
+transaction, writes the keys that differ and deletes those that the input lacks. It asks before it deletes. It refuses empty input, keys outside
+the prefix, and more changes than the *LIMITS* allow. The input may have any number of unchanged keys.
+
+Each file below _DIRECTORY_, also a hidden one, stands for the key that is _PREFIX_ followed by its relative path. Only _.git_ is left out. A symbolic link, a special
+file or an unreadable file is an error. With *--jsonl*, each line needs a _value_, or _"delete":true_, and its only condition may be a
+_context_. That is ignored if the line's _source_ names another key, keyspace or cluster. An equal value is written only if the line or an
+option asks for another expiry.
+
+Each change is made only if its key still has its line's context, or else the version in the snapshot. Otherwise nothing is stored. A key that
+appears after the snapshot stays, so run simultaneous syncs of one prefix under *kv-lock*(1).
+
+If the lines are an export of *kv-scan --snapshot --jsonl*, removing a line deletes its key, unless that has changed since the export. Keys that
+were created since then stay if no line was removed, and otherwise make the command exit 5. A pipeline that fails midway looks like removed
+lines, so with *--yes*, let it write a file first. An export of another cluster needs *jq -c 'del(.snapshot)'*.
+
 # OPTIONS
 
 *--with* _CMD_
@@ -94,6 +117,16 @@ To renew the lines of *kv-scan --jsonl* with *--ttl*, first pass them through *j
 
 *--jsonl*
 	Read *LINES* from stdin.
+
+*--sync* _PREFIX_
+	Make the keys with this prefix, which cannot be empty, equal to the directory or the lines; see *SYNC*.
+
+*--dry-run*
+	With *--sync*: print each key that would change after _+_ (created), _~_ (changed) or _-_ (deleted), check the conditions, and
+	store nothing. This needs only the role _read_.
+
+*-y*, *--yes*
+	With *--sync*: delete keys without asking. Without a terminal, deleting needs this option.
 
 *--ttl* _DURATION_
 	Expire stored values after this time. *FILTERS* and *Expiry* have the exceptions.
@@ -117,6 +150,9 @@ To renew the lines of *kv-scan --jsonl* with *--ttl*, first pass them through *j
 # EXIT STATUS
 
 The codes are those of *kv*(7). After 2, 3 or 5, nothing was stored. The codes also cover these cases:
+
+*1*
+	The deletes of *--sync* were declined, and nothing was stored.
 
 *2*
 	A line or the filter's output is invalid, a key is repeated, a line of a snapshot is missing, or a limit is exceeded.

@@ -45,6 +45,7 @@ enum class ErrorCode {
   bad_medium,     ///< The device or its file system reports damage at that place of a file.
   no_keyspace,
   too_many_siblings,
+  snapshot_too_large,
 };
 
 struct Error {

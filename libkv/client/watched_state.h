@@ -17,7 +17,7 @@ class WatchedState {
  public:
   enum class Difference : uint8_t {
     none,
-    expiry,  ///< The same values were written again, and they expire, or did until now.
+    expiry,  ///< The same values were written again, with or over an expiry that had not passed.
     values,
   };
 
@@ -33,11 +33,13 @@ class WatchedState {
   struct Digest {
     uint64_t siblings = 0;  ///< It changes with each write.
     uint64_t values = 0;
-    bool expires = false;
+    WallTime expiry = WallTime::max();  ///< The earliest.
   };
   struct Summary {
     uint64_t siblings = 0, values = 0;  ///< The sums of the digests of all keys.
     bool is_complete = true;
+    WallTime first_expiry = WallTime::max();  ///< It is set when the state is replaced.
+    WallTime last_write{};
   };
   static Digest digest_for(BytesView key, const Record& record);
 

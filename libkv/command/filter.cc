@@ -152,11 +152,16 @@ Result<std::string> run_filter(const Filter& filter, BytesView input) {
   return output;
 }
 
-Status run_shell(const std::string& command, const std::string& name, int input) {
+Status run_shell(const std::string& command, const std::string& name, int input,
+                 const std::function<void()>& meanwhile) {
   KV_ASSIGN(Pipe nothing, make_pipe());
   nothing.writer.close();
   KV_ASSIGN(const pid_t process, start(kPlainShell, {.command = command, .name = name},
                                        input >= 0 ? input : nothing.reader.get(), STDOUT_FILENO));
+  for (siginfo_t ended{};
+       ::waitid(P_PID, static_cast<id_t>(process), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+       ended.si_pid == 0;)
+    meanwhile();
   return wait_for(process, name);
 }
 

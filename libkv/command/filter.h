@@ -2,6 +2,7 @@
 // until it has ended. Not thread-safe, as it ignores SIGPIPE for the process.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,8 +34,10 @@ inline Error empty_output_error() {
 }
 
 /// Runs a command under sh, with this process's stdout and stderr, and waits for it. Its stdin is
-/// the descriptor `input`, or empty if that is negative. Errors: io, with `name` in the message.
-Status run_shell(const std::string& command, const std::string& name, int input);
+/// the descriptor `input`, or empty if that is negative. It calls `meanwhile` again and again,
+/// which must wait for a moment. Errors: io, with `name` in the message.
+Status run_shell(const std::string& command, const std::string& name, int input,
+                 const std::function<void()>& meanwhile);
 
 /// Starts the command under sh, with /dev/null as stdin and stdout. The caller must wait for the
 /// process.

@@ -40,6 +40,8 @@ room_sources += files(
 cold_sources += files(
   'filter.cc',
   'keys/merge_command.cc',
+  'keys/sync_command.cc',
+  'keys/sync_plan.cc',
   'keys/update_command.cc',
   'keys/watch_exec.cc',
   'ask_coordinators.cc',

@@ -5,6 +5,7 @@
 
 #include "libkv/base/planted.h"
 #include "libkv/coordinator/coordinator_service.h"
+#include "libkv/coordinator/plan/cp_features.h"
 #include "libkv/coordinator/plan/value_expiry.h"
 
 namespace kv {
@@ -170,6 +171,11 @@ void CoordinatorService::start(PeerId client, msg::ClientPut& request, const Key
     return no("a value of " + std::to_string(request.value.size()) +
               " bytes is over the limit of " + std::to_string(settings_.value_bytes_max) +
               " (value_bytes_max)");
+  if (request.mode == PutMode::renewal) {
+    if (auto why = why_not_served("renewals", *watch_.map(), keyspace)) return no(std::move(*why));
+    if (request.tombstone || !request.value.empty())
+      return no("a renewal has no value, and deletes nothing");
+  }
   if (!request.tombstone) resolve_expiry(keyspace, wall_, &request);
   const bool needs_time = keyspace.last_write_wins || (!request.tombstone && will_expire(request));
   if (watch_.clock().is_disputed() && needs_time)
@@ -248,6 +254,13 @@ void CoordinatorService::start(PeerId client, msg::ClientScan& request, const Ke
     watchers_.begin(client, TrafficStats::number_of(access), std::move(request), *watch_.map(),
                     keyspace, now, &actions);
     return perform(actions);
+  }
+  if (request.is_agreed) {
+    auto why = why_not_served("snapshots", *watch_.map(), keyspace);
+    if (!why &&
+        (request.r != 0 || request.salvage || request.outlined || request.reads_values_once))
+      why = "a snapshot reads whole values from a majority, so R and other options cannot be set";
+    if (why) return refuse<msg::ScanDone>(client, request.id, Answer::invalid, std::move(*why));
   }
   const uint64_t number = next_operation_++;
   ScanPlan plan = scan_plan_for(watch_.map(), keyspace, request, routing_, now);

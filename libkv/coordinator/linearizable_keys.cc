@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "libkv/coordinator/plan/cp_features.h"
 #include "libkv/coordinator/plan/value_expiry.h"
 #include "libkv/protocol/messages/transaction_request.h"
 
@@ -69,13 +70,16 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
                   "restart this member's kv-gossip, or see kv-status");
   if (const Status valid = check_transaction(request, value_bytes_max); !valid)
     return no(Answer::invalid, valid.error().what);
+  if (std::ranges::contains(request.keys, msg::TxnAction::renew, &msg::TxnKey::action))
+    if (auto why = why_not_served("renewals", *shared_.watch.map(), keyspace))
+      return no(Answer::invalid, std::move(*why));
   if (writes(request) && keyspace.is_read_only)
     return no(Answer::denied, read_only_text(keyspace.name));
   if (writes(request) && request.put.client == 0)
     return no(Answer::invalid, "a transaction that writes needs a put id");
   for (msg::TxnKey& key : request.keys) resolve_expiry(keyspace, at.wall, &key);
   const auto expires = [](const msg::TxnKey& key) {
-    return key.action == msg::TxnAction::put && will_expire(key);
+    return writes(key) && key.action != msg::TxnAction::remove && will_expire(key);
   };
   if (at.disputed && std::ranges::any_of(request.keys, expires))
     return no(Answer::unavailable, kTimeIsDisputed);

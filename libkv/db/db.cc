@@ -19,6 +19,7 @@
 #include "libkv/frontend/conflict_pause.h"
 #include "libkv/frontend/missing_keyspace.h"
 #include "libkv/frontend/put_ttl.h"
+#include "libkv/frontend/range_snapshot.h"
 #include "libkv/frontend/scan_cursor.h"
 #include "libkv/frontend/snapshot_change.h"
 #include "libkv/model/ttl.h"
@@ -231,17 +232,14 @@ class Db::Call {
     return {};
   }
 
-  /// Without a version, the key must be absent.
-  Result<Version> write_if(std::string_view key, const Version* version,
-                           std::optional<std::string_view> value, const Ttl& ttl) {
-    KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
-    KV_ASSIGN(msg::ClientPut put, put_of(key, value, expiry));
-    put.condition = version != nullptr ? ConditionKind::version : ConditionKind::absent;
-    if (version != nullptr) {
+  /// `put` gets the condition that the key has this version, if there is one.
+  Result<Version> write_if(msg::ClientPut put, const std::optional<Version>& version) {
+    if (version) {
       const auto parsed = version_in(context_from_text(*version).value_or(CausalContext()));
       if (!parsed)
         return fail(ErrorKind::invalid,
                     printable(*version) + " is not a version: pass one that a call has returned");
+      put.condition = ConditionKind::version;
       put.version = *parsed;
     }
     KV_ASSIGN(const CausalContext context, write(std::move(put)));
@@ -313,6 +311,18 @@ class Db::Call {
     KV_TRY(check_keyspace(page.answer, page.detail));
     KV_TRY(cursor.take(page));
     return page;
+  }
+
+  Result<RangeSnapshot> snapshot(const ScanOptions& options) {
+    return wait_for_snapshot(
+        {.keyspace = db_.keyspace_,
+         .range = {options.prefix, options.from, options.to},
+         .timeout = db_.shared_->timeout,
+         .keys_only = options.keys_only,
+         .reverse = options.reverse,
+         .limit = options.limit},
+        [this](ClientMessage request) { return client_.run(std::move(request)); },
+        [this] { return client_.client().now(); });
   }
 
   Result<std::vector<msg::KeyRecord>> transact(msg::ClientTxn txn) {
@@ -454,17 +464,38 @@ Result<Db::Versioned> Db::get_versioned(std::string_view key) const {
 }
 
 Result<Db::Version> Db::put_if_absent(std::string_view key, std::string_view value, Ttl ttl) const {
-  return Call(*this).write_if(key, nullptr, value, ttl);
+  Call call(*this);
+  KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+  KV_ASSIGN(msg::ClientPut put, call.put_of(key, value, expiry));
+  put.condition = ConditionKind::absent;
+  return call.write_if(std::move(put), std::nullopt);
 }
 
 Result<Db::Version> Db::put_if_unchanged(std::string_view key, const Version& version,
                                          std::string_view value, Ttl ttl) const {
-  return Call(*this).write_if(key, &version, value, ttl);
+  Call call(*this);
+  KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+  KV_ASSIGN(msg::ClientPut put, call.put_of(key, value, expiry));
+  return call.write_if(std::move(put), version);
 }
 
 Status Db::remove_if_unchanged(std::string_view key, const Version& version) const {
-  KV_TRY(Call(*this).write_if(key, &version, std::nullopt, {}));
+  Call call(*this);
+  KV_ASSIGN(msg::ClientPut put, call.put_of(key, std::nullopt, {}));
+  KV_TRY(call.write_if(std::move(put), version));
   return {};
+}
+
+Result<Db::Version> Db::touch(std::string_view key, Ttl ttl,
+                              const std::optional<Version>& version) const {
+  if (!ttl) return fail(ErrorKind::invalid, "touch() needs a ttl, or kNoExpiry");
+  Call call(*this);
+  KV_ASSIGN(const ExpiryOptions expiry, expiry_for(ttl));
+  KV_ASSIGN(msg::ClientPut put, call.put_of(key, "", expiry));
+  put.mode = PutMode::renewal;
+  Result<Version> renewed = call.write_if(std::move(put), version);
+  if (renewed || version || renewed.error().kind != ErrorKind::conflict) return renewed;
+  return fail(ErrorKind::not_found, printable(key) + ": no such key");
 }
 
 Status Db::put(std::string_view key, std::string_view value, Ttl ttl) const {
@@ -509,12 +540,12 @@ Result<Db::Value> Db::update(std::string_view key,
 Result<int64_t> Db::add(std::string_view key, int64_t amount, Ttl initial_ttl) const {
   Call call(*this);
   int64_t sum = 0;
-  KV_TRY(call.read_modify_write(
-      key, initial_ttl, Call::Edit::counter, [&](const Record& record) -> Result<Value> {
-        KV_TRY(call.check_is_cp(record, "counters"));
-        KV_ASSIGN(sum, integer_sum(key, only_value(record).value_or("0"), amount));
-        return std::to_string(sum);
-      }));
+  const auto change = [&](const Record& record) -> Result<Value> {
+    KV_TRY(call.check_is_cp(record, "counters"));
+    KV_ASSIGN(sum, integer_sum(key, only_value(record).value_or("0"), amount));
+    return std::to_string(sum);
+  };
+  KV_TRY(call.read_modify_write(key, initial_ttl, Call::Edit::counter, change));
   return sum;
 }
 
@@ -544,6 +575,15 @@ Status Db::scan(const ScanOptions& options,
   }
   if (cursor.doubtful() > 0) return fail(ErrorKind::unavailable, doubtful_text(cursor.doubtful()));
   return {};
+}
+
+Result<std::map<std::string, Db::Versioned>> Db::snapshot(const ScanOptions& options) const {
+  KV_ASSIGN(const RangeSnapshot read, Call(*this).snapshot(options));
+  std::map<std::string, Versioned> values;
+  for (const msg::KeyRecord& row : read.records)
+    values.emplace(row.key.view(), Versioned{only_value(row.record).value_or(""),
+                                             context_to_text(row.record.context)});
+  return values;
 }
 
 Status Db::transact(const std::vector<std::string>& keys,

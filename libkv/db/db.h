@@ -12,7 +12,7 @@
 // Errors. A Result or Status is true on success, like std::expected. Otherwise error().what is a
 // message for a person, and error().kind is one of these values of kv::ErrorKind:
 //
-//   not_found    The key does not exist. Only the calls whose names begin with `get` return this.
+//   not_found    The key does not exist. Only touch() and the calls named `get…` return this.
 //   unavailable  Too few members answered in time. Nothing was stored, so a retry is safe.
 //   unknown      The write may or may not take effect. Repeating it could apply it twice.
 //   conflict     A condition has failed, the key has siblings, or others kept changing it. Nothing
@@ -118,7 +118,8 @@ class Db {
     std::vector<std::string> values = {};  ///< More than one only if the key has siblings.
     Expiry expiry = {};
     /// The watched values may differ from before. It is false for the initial state, and for a put
-    /// that has changed only the expiry. After a later reset, only `synced` can have it.
+    /// that has changed only the expiry. After a later reset, only `synced` can have it. A value
+    /// that was replaced and restored between two events looks like a new expiry, too.
     bool changes_values = false;
     std::string reason = {};  ///< For a reset or a warning.
   };
@@ -162,6 +163,14 @@ class Db {
   [[nodiscard]] Result<Version> put_if_unchanged(std::string_view key, const Version& version,
                                                  std::string_view value, Ttl ttl = {}) const;
   [[nodiscard]] Status remove_if_unchanged(std::string_view key, const Version& version) const;
+
+  /// Gives the key's value a new time to live, without reading or sending it, and returns its new
+  /// version. It never brings back a key that has expired. The keyspace must be of `--kind cp`.
+  /// Errors: not_found; with a `version`, conflict instead, also if the key has another one.
+  ///
+  ///   mine = db.touch("job:7", std::chrono::seconds(10), *mine);
+  [[nodiscard]] Result<Version> touch(std::string_view key, Ttl ttl,
+                                      const std::optional<Version>& version = {}) const;
 
   /// These do what get(), put() and remove() do, for any number of keys and many times faster than
   /// a loop. They return one result for each element, in the same order.
@@ -208,7 +217,7 @@ class Db {
       Ttl ttl = {}) const;
 
   /// Calls `visit` for each key in byte order, until it returns false. The views are valid only
-  /// during that call. The scan holds one page of about 1 MiB at a time, and is not a snapshot.
+  /// during that call. The scan holds one page of about 1 MiB at a time, and is not a snapshot().
   ///
   ///   db.scan({.prefix = "user:"}, [](auto key, auto value) { return print(key, value); });
   ///
@@ -218,6 +227,12 @@ class Db {
   [[nodiscard]] Status scan(
       const ScanOptions& options,
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const;
+
+  /// Returns the keys of a range as they all were at one moment during the call, even if keys come
+  /// and go meanwhile. The keyspace must be of `--kind cp`. A `limit` applies after the whole range
+  /// has been read. Errors: unavailable, also if too many keys keep changing; invalid, also if the
+  /// range takes more than 1 GiB of memory.
+  [[nodiscard]] Result<std::map<std::string, Versioned>> snapshot(const ScanOptions& options) const;
 
   /// Reads 1 to 1,024 different keys as of one moment, lets `change` edit their values, and stores
   /// all edits or none. The keyspace must be of `--kind cp`.

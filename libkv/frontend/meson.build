@@ -4,5 +4,6 @@ room_sources += files(
   'client_setup.cc',
   'missing_keyspace.cc',
   'put_ttl.cc',
+  'range_snapshot.cc',
   'scan_cursor.cc',
 )

@@ -38,6 +38,9 @@ enum class PutMode : uint8_t {
   over_what_is_there = 0,  ///< Everything the minting replica holds.
   over_context = 1,        ///< What the context covers.
   sibling = 2,             ///< Nothing.
+  /// The value of a linearizable key stays, and gets a new expiry and version. It is a mode, and
+  /// not a flag, so that a coordinator of the previous release refuses it.
+  renewal = 3,
 };
 
 struct MintRequest {

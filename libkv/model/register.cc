@@ -63,6 +63,7 @@ bool has_expired(const Record& record, WallTime now) {
 }
 
 bool is_met(const RegisterChange& change, const Sibling* value, const Version& version) {
+  if (change.renews && value == nullptr) return false;
   switch (change.condition) {
     case ConditionKind::none:
       return true;
@@ -121,7 +122,7 @@ Sibling RegisterDraft::sibling_for(const RegisterChange& change) const {
   sibling.dot = {Actor(), 1};
   sibling.put = change.put;
   sibling.tombstone = change.tombstone;
-  if (!change.tombstone) sibling.value = change.value;
+  if (!change.tombstone) sibling.value = change.renews && sibling_ ? sibling_->value : change.value;
   if (!change.tombstone && change.expires_at != WallTime())
     sibling.expiry = change.expires_at;
   else if (!change.tombstone && change.ttl > Duration::zero())

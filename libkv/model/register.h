@@ -56,6 +56,8 @@ struct RegisterChange {
   /// Unless it is 0, a lock is *invalid*, and changes nothing, if the old value is larger than
   /// this.
   uint64_t old_bytes_max = 0;
+  bool renews =
+      false;  ///< It keeps the key's value. It fails, as a condition does, if there is none.
 
   /// Returns true for a lock that only adds its change to the intent of a hold.
   bool continues() const { return verb == ChangeVerb::lock && intent->continued_by != PutId(); }

@@ -189,7 +189,7 @@ class FieldReader {
       read_fields(value, reader_.array());
     }
   }
-  static constexpr uint64_t enum_max(PutMode) { return static_cast<uint64_t>(PutMode::sibling); }
+  static constexpr uint64_t enum_max(PutMode) { return static_cast<uint64_t>(PutMode::renewal); }
   static constexpr uint64_t enum_max(Answer) { return 0xff; }
   static constexpr uint64_t enum_max(msg::PutKnown) {
     return static_cast<uint64_t>(msg::PutKnown::yes);
@@ -210,7 +210,7 @@ class FieldReader {
     return static_cast<uint64_t>(msg::Coverage::incomplete);
   }
   static constexpr uint64_t enum_max(msg::TxnAction) {
-    return static_cast<uint64_t>(msg::TxnAction::probe);
+    return static_cast<uint64_t>(msg::TxnAction::renew);
   }
   static constexpr uint64_t enum_max(msg::TimeSource) { return 0xff; }
   static constexpr uint64_t enum_max(DaemonKind) { return kDaemonKinds - 1; }

@@ -168,6 +168,10 @@ Status call(const Db& db, const Arguments& arguments) {
   if (name == "transfer") return transfer(db, arguments);
   if (name == "scan") return scan(db, arguments);
   if (name == "watch") return watch(db, arguments);
+  if (name == "snapshot")
+    return db.snapshot({.prefix = arguments.text("prefix")}).transform([](const auto& all) {
+      for (const auto& [key, each] : all) print_line(key + '\t' + each.value + '\t' + each.version);
+    });
   const std::string& key = arguments.words.at(1);
   const auto word = [&arguments](size_t index) { return arguments.words.at(index); };
   if (name == "count")
@@ -181,6 +185,11 @@ Status call(const Db& db, const Arguments& arguments) {
     return db.put_if_absent(key, word(2), arguments.ttl()).transform(print_line);
   if (name == "put_if_unchanged")
     return db.put_if_unchanged(key, word(2), word(3), arguments.ttl()).transform(print_line);
+  if (name == "touch")
+    return db
+        .touch(key, arguments.ttl(),
+               arguments.words.size() > 2 ? std::optional(word(2)) : std::nullopt)
+        .transform(print_line);
   if (name == "remove_if_unchanged") return db.remove_if_unchanged(key, word(2));
   if (name == "get")
     return db.get(key).transform([](const std::string& value) { std::cout << value; });

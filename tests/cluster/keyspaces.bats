@@ -38,7 +38,7 @@ load commands
   kv-keyspace create locks --kind cp
   seq -f 'k%03g	123456' 200 | kv-put --tsv --w all
   sizes() { kv-keyspace "$@" | awk '{ print $1, $(NF - 1), $NF }' | xargs; }
-  await 30 eval '[[ $(sizes list) == "NAME KEYS SIZE default 200 1.95KiB locks 0 0B" ]]'
+  await 30 eval '[[ $(sizes list) == "NAME KEYS SIZE default 200 2.0KiB locks 0 0B" ]]'
   assert_equal "$(kv-keyspace show default --json | jq -c '[.keys, .bytes, .is_estimate]')" '[200,2000,false]'
   kv-cluster kill 4
   assert_regex "$(sizes show default)" '^NAME KEYS SIZE default ~[12][0-9][0-9] ~'

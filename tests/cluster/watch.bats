@@ -167,6 +167,30 @@ END
   assert_file_exist renewed
 }
 
+@test "a key that goes and returns while the command runs is no renewal" {
+  use_shared_cluster 3 --partitions 4
+  kv-put --ttl 1h web first
+  local gate
+  exec {gate}>gate
+  flock "$gate"
+  kv-watch web --initial --exec 'echo >>runs; flock gate true' >events 3>&- {gate}>&- &
+  watcher=$!
+  await 30 test -s runs
+  kv-watch web >witness 3>&- {gate}>&- &
+  local witness=$!
+  await 30 grep -q synced witness
+  # The watch prints nothing meanwhile, so many writes give it the chance to see the key missing.
+  for _ in {1..20}; do
+    kv-del web
+    await 30 eval 'tail -n 1 witness | grep -q delete'
+    kv-put --ttl 1h web first
+    await 30 eval 'tail -n 1 witness | grep -q put'
+  done
+  kill "$witness"
+  exec {gate}>&-
+  await 30 eval '(($(wc -l <runs) >= 2))'
+}
+
 @test "mistakes and missing rights are refused" {
   start_cluster 1 --partitions 4 --encrypted
   assert_exit 2 kv-watch

@@ -347,6 +347,7 @@ CausalContext History::claimed_cover(const Put& put) {
     case PutMode::over_context:
       return put.sent_context;
     case PutMode::over_what_is_there:
+    case PutMode::renewal:
       break;
   }
   CausalContext cover = put.reply_context;

@@ -382,7 +382,9 @@ void SimClient::over(const ClientReply& reply, Instant now) {
   if (options_.only_restarts && !fallback_in(reply).empty())
     cluster_.history().violation("one member was restarted, and " + fallback_in(reply));
   if (place_ && options_.transactions != nullptr) {
-    options_.transactions->end(*std::exchange(place_, std::nullopt), reply, now);
+    if (auto next = options_.transactions->go_on(*place_, reply, now))
+      return start(std::move(*next), now);
+    place_.reset();
   } else if (place_) {
     register_over(reply, now);
   } else if (const auto* put = std::get_if<msg::PutDone>(&reply)) {

@@ -219,7 +219,7 @@ void SimRun::make_clients() {
 
 void SimRun::begin_transactions() {
   transactions_ = std::make_unique<TransactionWorkload>(cluster_.history(), keys_, world_.expiries,
-                                                        random_.next());
+                                                        world_.ranges, random_.next());
   step_faults_.set_share(options_.faults ? world_.step_faults : 0);
   cluster_.observe_accepts([this](SimHost from, const msg::RegisterStep& accept) {
     transactions_->saw_proposed(accept.record);

@@ -683,6 +683,24 @@ SimWorld intents() {
   return world;
 }
 
+/// Snapshots of a range and renewals, through kills, cuts, moves, lost disks, purges and wrong
+/// clocks.
+SimWorld ranges() {
+  SimWorld world = transactions();
+  world.name = "ranges";
+  world.ranges = true;
+  return world;
+}
+
+/// The same beside many writers, whose keys come and go within one snapshot.
+SimWorld range_races() {
+  SimWorld world = intents();
+  world.name = "range_races";
+  world.step_faults = 0.002;
+  world.ranges = true;
+  return world;
+}
+
 /// Watchers mirror the keys of transactions.
 SimWorld watched_intents() {
   SimWorld world = transactions();
@@ -1064,6 +1082,8 @@ const std::vector<SimWorld>& worlds() {
                                             copies(),
                                             transactions(),
                                             intents(),
+                                            ranges(),
+                                            range_races(),
                                             watched_intents(),
                                             overload(),
                                             absences(),

@@ -25,6 +25,7 @@ struct SimWorld {
   unsigned members_min = 3, members_max = 7;
   bool registers = false;     ///< There is a linearizable keyspace, `cp`.
   bool transactions = false;  ///< Clients use only `cp`, as transaction_workload.h describes.
+  bool ranges = false;        ///< Those clients also renew keys, and take snapshots of the range.
   double step_faults = 0;  ///< Of the steps of transactions, those that transaction_faults.h hits.
   bool grows = false;      ///< There is a keyspace whose copies become more.
   bool rises = false;      ///< There are keyspaces for the fault `raise_copies`.

@@ -48,6 +48,8 @@ msg::TxnKey TransactionWorkload::draw_access(size_t key, bool writes, ConditionK
   KeyAccess access{.key = key, .reads = !writes && random_.chance(0.9), .writes = writes};
   msg::TxnKey asked{.key = SharedBytes(workload_key(key)),
                     .action = access.reads ? msg::TxnAction::read : msg::TxnAction::check};
+  // The checker takes a value for the version that wrote it, which a renewal would replace.
+  if (has_ranges_) condition_max = ConditionKind::version;
   if (random_.chance(0.2) && last_seen_[key] != Version()) {
     asked.condition = access.condition =
         static_cast<ConditionKind>(1 + random_.below(static_cast<uint64_t>(condition_max)));
@@ -55,11 +57,20 @@ msg::TxnKey TransactionWorkload::draw_access(size_t key, bool writes, ConditionK
     if (asked.condition == ConditionKind::value)
       asked.expected = workload_value(key, last_seen_[key]);
   }
-  if (writes) asked.action = random_.chance(0.2) ? msg::TxnAction::remove : msg::TxnAction::put;
+  if (writes)
+    asked.action =
+        random_.chance(has_ranges_ ? 0.45 : 0.2) ? msg::TxnAction::remove : msg::TxnAction::put;
   if (asked.action == msg::TxnAction::put) {
     const Version version{kWorkloadClient, operations_.size() - 1};
     access.written = version;
-    asked.value = workload_value(key, version);
+    if (has_ranges_ && asked.condition != ConditionKind::absent && random_.chance(0.2)) {
+      asked.action = msg::TxnAction::renew;
+      const bool has_version = asked.condition == ConditionKind::version;
+      renewals_[{key, version}] = has_version ? std::optional(asked.version) : std::nullopt;
+      if (!has_version) access.condition = ConditionKind::present;
+    } else {
+      asked.value = workload_value(key, version);
+    }
     if (random_.chance(expiries_)) {
       asked.ttl = 1ms * static_cast<int>(1 + random_.below(300));
       possible_expiries_.push_back({.begun = now,
@@ -84,6 +95,8 @@ ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
   *number = operations_.size();
   operations_.push_back({.begun = now});
   const Duration time = random_.chance(0.7) ? 1s : 3s;
+  if (has_ranges_ && (kind < 0.27 || must_scan || random_.chance(0.2)))
+    return begin_range_read(*number, now);
   if (kind < 0.27 || must_scan) return workload_request<msg::ClientScan>(time);
   if (kind < 0.4) {
     const msg::TxnKey asked = draw_access(first, true, ConditionKind::version, now);
@@ -91,6 +104,7 @@ ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
     put.put = {kWorkloadClient, *number};
     put.key = asked.key;
     put.tombstone = asked.action == msg::TxnAction::remove;
+    if (asked.action == msg::TxnAction::renew) put.mode = PutMode::renewal;
     put.value = asked.value;
     put.ttl = asked.ttl;
     put.condition = asked.condition;
@@ -108,6 +122,59 @@ ClientMessage TransactionWorkload::begin_any(Instant now, size_t* number) {
     txn.keys.push_back(draw_access((first + i) % keys, writes, ConditionKind::value, now));
   }
   return txn;
+}
+
+ClientMessage TransactionWorkload::begin_range_read(size_t number, Instant now) {
+  scheduler_.set_now(now);
+  RangeRead& read = range_reads_[number];
+  read.task = read_range_snapshot(
+      {.keyspace = "cp", .range = {"cp/", {}, {}}, .timeout = 1s},
+      [this, &read](ClientMessage request) { return ask(read, std::move(request)); },
+      [this] { return scheduler_.now(); });
+  return read.request;
+}
+
+Task<ClientReply> TransactionWorkload::ask(RangeRead& read, ClientMessage request) {
+  if (auto* scan = std::get_if<msg::ClientScan>(&request); scan != nullptr && random_.chance(0.5))
+    scan->records_max = static_cast<uint32_t>(1 + random_.below(3));
+  if (auto* txn = std::get_if<msg::ClientTxn>(&request))
+    txn->put = {kWorkloadClient + 1, ++range_requests_};
+  read.request = std::move(request);
+  co_await scheduler_.wait(read.answered);
+  co_return read.reply;
+}
+
+std::optional<ClientMessage> TransactionWorkload::go_on(size_t number, const ClientReply& reply,
+                                                        Instant now) {
+  const auto found = range_reads_.find(number);
+  if (found == range_reads_.end()) {
+    end(number, reply, now);
+    return std::nullopt;
+  }
+  RangeRead& read = found->second;
+  read.reply = reply;
+  read.answered.notify();
+  scheduler_.run(now);
+  if (!read.task.value().is_done()) return read.request;
+  operations_[number].ended = now;
+  end_range_read(&operations_[number], read.task.value().take());
+  range_reads_.erase(found);
+  return std::nullopt;
+}
+
+/// A snapshot has read every key, also those that it lacks.
+void TransactionWorkload::end_range_read(SerialOperation* operation,
+                                         const Result<RangeSnapshot>& snapshot) {
+  operation->result = snapshot ? SerialResult::done : SerialResult::nothing;
+  if (!snapshot && snapshot.error().kind != ErrorKind::unavailable &&
+      snapshot.error().kind != ErrorKind::busy)
+    history_.violation("a snapshot was refused: " + snapshot.error().what);
+  if (!snapshot) return;
+  history_.checked_scan();
+  for (size_t key = 0; key < last_seen_.size(); ++key)
+    operation->accesses.push_back({.key = key, .reads = true});
+  for (const msg::KeyRecord& row : snapshot->records)
+    note_read(row.record, &operation->accesses.at(index_of_key(row.key.view())));
 }
 
 /// Any client continues the oldest hold, which may have been broken long ago.
@@ -130,7 +197,12 @@ void TransactionWorkload::note_read(const Record& record, KeyAccess* access) {
   if (record.siblings.empty()) return;
   const Sibling& value = record.siblings[0];
   access->seen = last_seen_[access->key] = value.put;
-  if (value.value != workload_value(access->key, value.put))
+  bool is_right = value.value == workload_value(access->key, value.put);
+  if (const auto renewal = renewals_.find({access->key, value.put}); renewal != renewals_.end())
+    is_right = renewal->second ? value.value == values_.at({access->key, *renewal->second})
+                               : value.value.view().starts_with(workload_key(access->key) + "=");
+  if (has_ranges_) values_[{access->key, value.put}] = value.value;
+  if (!is_right)
     history_.violation(workload_key(access->key) + ": a version has another one's value");
 }
 

@@ -41,6 +41,17 @@ Result<std::vector<msg::KeyRecord>> KeyScan::next() {
   return std::vector<msg::KeyRecord>();
 }
 
+Result<RangeSnapshot> read_range_snapshot(Session& session, SnapshotRequest request) {
+  request.keyspace = session.settings().keyspace;
+  request.timeout = session.settings().timeout;
+  const auto ask = [&session](ClientMessage message) -> ClientReply {
+    if (auto* txn = std::get_if<msg::ClientTxn>(&message))
+      return session.client().transact(std::move(*txn));
+    return PendingPage(session, std::get<msg::ClientScan>(std::move(message))).wait();
+  };
+  return wait_for_snapshot(std::move(request), ask, [&session] { return session.clock().now(); });
+}
+
 Result<uint64_t> count_keys(Session& session, RecordPages& scan) {
   Progress progress;
   uint64_t count = 0;

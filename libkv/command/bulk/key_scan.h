@@ -12,6 +12,7 @@
 #include "libkv/base/result.h"
 #include "libkv/cli/message.h"
 #include "libkv/command/session.h"
+#include "libkv/frontend/range_snapshot.h"
 #include "libkv/frontend/scan_cursor.h"
 
 namespace kv {
@@ -62,6 +63,9 @@ class KeyScan final : public RecordPages {
   std::optional<PendingPage> asked_;
   ScanCursor cursor_;
 };
+
+/// Reads the range at one moment. The session sets the request's keyspace and timeout.
+Result<RangeSnapshot> read_range_snapshot(Session& session, SnapshotRequest request);
 
 /// Counts the keys to come, and shows its progress on a terminal. `request` of the scan: keys_only.
 Result<uint64_t> count_keys(Session& session, RecordPages& scan);

@@ -198,9 +198,7 @@ class Get {
       return fail(ErrorKind::invalid, "the snapshot is over the limit of " +
                                           std::to_string(limits::transaction_keys_max) + " keys");
     KV_ASSIGN(std::vector<msg::KeyRecord> snapshot, read_snapshot(session_, keys));
-    SnapshotLine line{.count = snapshot.size()};
-    for (const msg::KeyRecord& row : snapshot)
-      line.name = hash64(context_to_text(row.record.context), hash64(row.key.view(), line.name));
+    SnapshotLine line = first_line_of(snapshot);
     for (msg::KeyRecord& row : snapshot) {
       snapshot_field_ = snapshot_text(line);
       ++line.index;

@@ -3,8 +3,10 @@
 #include "libkv/cli/output.h"
 #include "libkv/command/bulk/unordered_scan.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/command/keys/snapshot_lines.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
+#include "libkv/model/value_outline.h"
 
 namespace kv {
 
@@ -30,6 +32,32 @@ msg::ClientScan request_for(Session& session, const ScanOptions& options) {
   return request;
 }
 
+/// Returns the whole snapshot as its only page.
+class SnapshotPage final : public RecordPages {
+ public:
+  SnapshotPage(Session& session, const ScanOptions& options)
+      : session_(session), options_(options) {}
+
+  Result<std::vector<msg::KeyRecord>> next() override {
+    if (std::exchange(is_over_, true)) return {};
+    KV_ASSIGN(RangeSnapshot snapshot,
+              read_range_snapshot(session_, {.keyspace = {},
+                                             .range = options_.range,
+                                             .keys_only = options_.keys_only || options_.count,
+                                             .reverse = options_.reverse,
+                                             .limit = options_.limit}));
+    has_ttl_ = snapshot.has_ttl;
+    if (options_.meta)
+      for (msg::KeyRecord& row : snapshot.records) outline_values(&row.record);
+    return std::move(snapshot.records);
+  }
+
+ private:
+  Session& session_;
+  const ScanOptions& options_;
+  bool is_over_ = false;
+};
+
 ExitCode print_records(const Session& session, RecordPages& scan, const ScanOptions& options,
                        RecordWriter& writer, const Messages& messages) {
   constexpr uint64_t kShownMax = 10;
@@ -45,8 +73,12 @@ ExitCode print_records(const Session& session, RecordPages& scan, const ScanOpti
     }
     if (page->empty()) return code;
     const KeyspaceName origin = session.origin();
+    const bool marks_lines = options.snapshot && options.json_lines;
+    SnapshotLine line = marks_lines ? first_line_of(*page) : SnapshotLine();
     for (const msg::KeyRecord& found : *page) {
-      const Status shown = write_scanned(found, options, origin, scan.has_ttl(), writer);
+      const Status shown = write_scanned(found, options, origin, scan.has_ttl(), writer,
+                                         marks_lines ? snapshot_text(line) : "");
+      ++line.index;
       if (shown) continue;
       if (options.keys_only) writer.miss();
       const bool ends = exit_code_of(shown.error().kind) == ExitCode::local;
@@ -78,6 +110,8 @@ Status check(const ScanOptions& options) {
     return usage("--expiry needs --jsonl, without --keys or --meta");
   if (options.reverse && (options.unordered || options.segment))
     return usage("--reverse cannot be combined with --unordered or --segment");
+  if (options.snapshot && (options.unordered || options.segment || options.r.count != 0))
+    return usage("--snapshot cannot be combined with --unordered, --segment or --r");
   if (options.siblings && !options.json_lines) return usage("--siblings needs --jsonl");
   if (options.count && (formats > 0 || options.keys_only || options.meta))
     return usage("--count cannot be combined with a format, --keys or --meta");
@@ -86,7 +120,7 @@ Status check(const ScanOptions& options) {
   return {};
 }
 
-ExitCode print_count(Session& session, UnorderedScan& scan, const Messages& messages) {
+ExitCode print_count(Session& session, RecordPages& scan, const Messages& messages) {
   const Result<uint64_t> count = count_keys(session, scan);
   if (!count) return tell_failure(messages, count.error());
   return print(messages, std::to_string(*count) + "\n");
@@ -95,13 +129,15 @@ ExitCode print_count(Session& session, UnorderedScan& scan, const Messages& mess
 }  // namespace
 
 Status write_scanned(const msg::KeyRecord& found, const ScanOptions& options,
-                     const KeyspaceName& origin, bool has_ttl, RecordWriter& writer) {
+                     const KeyspaceName& origin, bool has_ttl, RecordWriter& writer,
+                     std::string_view snapshot) {
   const BytesView key = found.key.view();
   if (options.keys_only) return writer.write({key, {}});
   if (options.meta) return show_meta(key, found.record, writer);
-  const ShowOptions show_options{options.siblings, options.expiry,
-                                 options.json_lines && options.siblings ? &origin : nullptr,
-                                 has_ttl};
+  const ShowOptions show_options{
+      options.siblings, options.expiry,
+      options.json_lines && (options.siblings || options.snapshot) ? &origin : nullptr, has_ttl,
+      snapshot};
   const Status shown = show(key, found.record, show_options, writer);
   if (shown || exit_code_of(shown.error().kind) == ExitCode::local) return shown;
   KV_TRY(
@@ -116,13 +152,15 @@ ExitCode run_scan(const ScanOptions& options, const ClientFlags& flags, const Me
   if (!segment) return tell_failure(messages, segment.error());
   Result<Session> session = Session::open(flags);
   if (!session) return tell_failure(messages, session.error());
-  // Neither asks anything before its first page is wanted.
+  // None asks anything before its first page is wanted.
   const msg::ClientScan request = request_for(*session, options);
   KeyScan ordered(*session, options.range, request, options.limit);
   UnorderedScan unordered(*session, options.range, request, *segment, options.limit);
-  if (options.count) return print_count(*session, unordered, messages);
-  RecordPages& scan =
-      options.unordered || options.segment ? static_cast<RecordPages&>(unordered) : ordered;
+  SnapshotPage snapshot(*session, options);
+  RecordPages* chosen = &ordered;
+  if (options.unordered || options.segment || options.count) chosen = &unordered;
+  RecordPages& scan = options.snapshot ? snapshot : *chosen;
+  if (options.count) return print_count(*session, scan, messages);
   Output output;
   RecordWriter writer =
       RecordWriter::to_stdout(output, format_of(options), options.keys_only || options.meta);

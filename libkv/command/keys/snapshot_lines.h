@@ -1,5 +1,6 @@
 // A stage that fails in `kv-get --snapshot --jsonl | jq … | kv-txn --jsonl` leaves the first lines
-// of the snapshot, which look like a complete transaction. So each line has the field "snapshot":
+// of the snapshot, which look like a complete transaction. The same holds for kv-scan. So each line
+// has the field "snapshot":
 //
 //   I/N:NAME      the line is about key I (from 1) of the N keys that the snapshot NAME has read
 //
@@ -11,20 +12,27 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "libkv/base/bytes.h"
 #include "libkv/base/result.h"
+#include "libkv/model/register.h"
+#include "libkv/protocol/messages/node_messages.h"
 
 namespace kv {
 
 struct SnapshotLine {
-  uint64_t name = 0;  ///< A hash of the keys and their versions.
+  uint64_t name = 0;  ///< The sum of hash_of_version() for all its keys.
   size_t index = 0;   ///< From 0.
   size_t count = 0;
 };
 
+/// The hashes are added, so that a snapshot can be recognized from its keys in any order.
+uint64_t hash_of_version(BytesView key, const Version& version);
+/// Returns the field of the snapshot's first line.
+SnapshotLine first_line_of(std::span<const msg::KeyRecord> snapshot);
 /// Returns the value of the field.
 std::string snapshot_text(const SnapshotLine& line);
 
@@ -35,10 +43,12 @@ class SnapshotTally {
   Status add(BytesView text);
   /// Errors: invalid (a line is missing).
   Status check_complete() const;
+  /// Returns the sums of the names, and of the counts, of all snapshots of which a line has come.
+  SnapshotLine total() const;
 
  private:
   /// The numbers of the lines that have come, by the snapshot's name and count.
-  std::map<std::pair<std::string, uint64_t>, std::set<uint64_t>> seen_;
+  std::map<std::pair<uint64_t, uint64_t>, std::set<uint64_t>> seen_;
 };
 
 }  // namespace kv

@@ -1,5 +1,6 @@
 #include "libkv/command/keys/transaction_text.h"
 
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -11,7 +12,6 @@
 #include "libkv/cli/text_source.h"
 #include "libkv/cli/units.h"
 #include "libkv/codec/context_codec.h"
-#include "libkv/command/keys/snapshot_lines.h"
 #include "libkv/frontend/answers.h"
 #include "libkv/frontend/snapshot_change.h"
 
@@ -106,10 +106,20 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   const bool has_expiry = members.has("expiry");
   const std::optional<std::string> ttl = members.take("ttl"), expiry = members.take("expiry");
   if (value && deletes) return fail(ErrorKind::invalid, "value and delete exclude each other");
+  if (ttl && !value && !deletes) {
+    if (key->condition == ConditionKind::absent)
+      return fail(ErrorKind::invalid,
+                  "a line without a value renews its key, which cannot be absent");
+    key->action = msg::TxnAction::renew;
+    KV_ASSIGN(key->ttl, parse_ttl(*ttl));
+    return {};
+  }
   // A line that was read has its expiry, also after it was turned into a delete or a condition.
   if (!value &&
       (ttl || (expiry && expiry != kNeverText && key->condition != ConditionKind::version)))
-    return fail(ErrorKind::invalid, "a ttl or expiry needs a value");
+    return fail(ErrorKind::invalid, deletes
+                                        ? "a delete takes no ttl or expiry"
+                                        : "an expiry needs a value: to renew a key, give a ttl");
   if (deletes) key->action = msg::TxnAction::remove;
   if (!value) return {};
   key->action = msg::TxnAction::put;
@@ -129,8 +139,12 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
   return {};
 }
 
-Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& expiry,
-                                           SnapshotTally* snapshots) {
+struct TransactionLine {
+  msg::TxnKey key;
+  std::optional<std::string> snapshot, source;
+};
+
+Result<TransactionLine> parse_transaction_line(BytesView line, const ExpiryOptions& expiry) {
   KV_ASSIGN(ObjectMembers members,
             ObjectMembers::parse(
                 line, "give each object a line of its own, as jq -c and curl --data-binary do"));
@@ -141,51 +155,90 @@ Result<msg::TxnKey> parse_transaction_line(BytesView line, const ExpiryOptions& 
   KV_TRY(take_line_condition(members, &key));
   if (key.condition != ConditionKind::none) key.action = msg::TxnAction::check;
   KV_TRY(take_line_change(members, &key));
-  if (const auto snapshot = members.take("snapshot")) {
-    KV_TRY(snapshots->add(*snapshot));
-    const bool writes_key =
-        key.action == msg::TxnAction::put || key.action == msg::TxnAction::remove;
+  std::optional<std::string> snapshot = members.take("snapshot"), source = members.take("source");
+  if (snapshot) {
     const bool is_guarded =
         key.condition != ConditionKind::none && key.condition != ConditionKind::present;
-    if (writes_key && !is_guarded)
+    if (writes(key) && !is_guarded)
       return ObjectMembers::refusal(
           "context",
           "is missing from a line of a snapshot, which could then replace a newer write: keep the "
           "field, or delete \"snapshot\" from all lines to write without it");
   }
   // kv-get and kv-scan print these.
-  for (const char* ignored : {"timestamp", "size", "source", "dot"}) members.take(ignored);
+  for (const char* ignored : {"timestamp", "size", "dot"}) members.take(ignored);
   KV_TRY(
       members.check_all_taken("is unknown: use key, value, ttl, expiry, delete, if_absent, "
                               "if_present, if_value or context"));
-  return key;
+  return TransactionLine{std::move(key), std::move(snapshot), std::move(source)};
+}
+
+/// Passes each line that is not blank to `take`. An error names its line.
+Status for_each_transaction_line(ByteSource& source, size_t bytes_max, const ExpiryOptions& expiry,
+                                 const std::function<Status(TransactionLine)>& take) {
+  constexpr BytesView kMark = "\xef\xbb\xbf";
+  TextSource decoded(source);
+  KV_ASSIGN(const std::string text, read_all(decoded, bytes_max));
+  size_t number = 0;
+  for (BytesView rest = text; !rest.empty();) {
+    BytesView line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    ++number;
+    if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
+    if (line.find_first_not_of(" \t\r") == BytesView::npos) continue;
+    if (const Status taken = parse_transaction_line(line, expiry).and_then(take); !taken)
+      return fail(ErrorKind::invalid, "line " + std::to_string(number) + ": " + taken.error().what);
+  }
+  return {};
 }
 
 }  // namespace
 
 Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
                                                         const ExpiryOptions& expiry) {
-  constexpr BytesView kMark = "\xef\xbb\xbf";
-  TextSource decoded(source);
-  KV_ASSIGN(const std::string text, read_all(decoded, kTransactionTextMax));
   std::vector<msg::TxnKey> keys;
   SnapshotTally snapshots;
-  size_t number = 0;
-  for (BytesView rest = text; !rest.empty();) {
-    BytesView line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-    const std::string place = "line " + std::to_string(++number) + ": ";
-    if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
-    if (line.find_first_not_of(" \t\r") == BytesView::npos) continue;
-    if (keys.size() == limits::transaction_keys_max)
-      return fail(ErrorKind::invalid, place + "the transaction is over the limit of " +
-                                          std::to_string(keys.size()) + " keys");
-    Result<msg::TxnKey> key = parse_transaction_line(line, expiry, &snapshots);
-    if (!key) return fail(ErrorKind::invalid, place + key.error().what);
-    keys.push_back(std::move(*key));
-  }
+  KV_TRY(for_each_transaction_line(
+      source, kTransactionTextMax, expiry, [&](TransactionLine line) -> Status {
+        if (keys.size() == limits::transaction_keys_max)
+          return fail(ErrorKind::invalid, "the transaction is over the limit of " +
+                                              std::to_string(keys.size()) + " keys");
+        keys.push_back(std::move(line.key));
+        return line.snapshot ? snapshots.add(*line.snapshot) : Status();
+      }));
   KV_TRY(snapshots.check_complete());
   return keys;
+}
+
+Result<WantedKeys> read_wanted_lines(ByteSource& source, const ExpiryOptions& expiry,
+                                     const KeyspaceName& target) {
+  WantedKeys wanted;
+  SnapshotTally snapshots;
+  SnapshotLine kept;
+  KV_TRY(for_each_transaction_line(
+      source, kWantedBytesMax, expiry, [&](TransactionLine line) -> Status {
+        msg::TxnKey& key = wanted.lines.emplace_back(std::move(line.key));
+        if (key.action != msg::TxnAction::put && key.action != msg::TxnAction::remove)
+          return fail(ErrorKind::invalid,
+                      "--sync needs a \"value\" in each line, or \"delete\":true");
+        if (key.condition != ConditionKind::none && key.condition != ConditionKind::version)
+          return fail(ErrorKind::invalid, "the only condition of --sync is a \"context\"");
+        if (line.source && *line.source != source_of(target, key.key.view(), 1)) {
+          key.condition = ConditionKind::none;
+          key.version = {};
+          // A line whose key was renamed counts as removed from its export.
+          const bool may_be_renamed =
+              line.snapshot && line.source->starts_with(target.keyspace + ":");
+          return may_be_renamed ? snapshots.add(*line.snapshot) : Status();
+        }
+        if (!line.snapshot) return {};
+        kept.name += hash_of_version(key.key.view(), key.version);
+        ++kept.count;
+        return snapshots.add(*line.snapshot);
+      }));
+  if (const SnapshotLine all = snapshots.total(); all.count > 0)
+    wanted.removed = {.name = all.name - kept.name, .count = all.count - kept.count};
+  return wanted;
 }
 
 std::vector<size_t> read_keys_of(const msg::ClientTxn& txn) {

@@ -2,10 +2,12 @@
 // filter of `kv-txn --with` changes. kv-txn(1) describes both. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "libkv/cli/byte_source.h"
+#include "libkv/command/keys/snapshot_lines.h"
 #include "libkv/frontend/keyspace_name.h"
 #include "libkv/frontend/put_ttl.h"
 #include "libkv/protocol/messages/transaction_request.h"
@@ -15,11 +17,26 @@ namespace kv {
 /// JSON needs six bytes for a control character.
 inline constexpr size_t kTransactionTextMax = 7 * limits::transaction_bytes_max;
 
+/// The input of kv-txn --sync may have many more keys than it changes.
+inline constexpr size_t kWantedBytesMax = size_t{1} << 30;
+
 /// Reads one key from each line. `expiry` is for the values that have none of their own. An unknown
 /// member is an error, because it may be a misspelt condition, and so is a part of a snapshot
 /// (snapshot_lines.h). Errors: invalid, with the line if one is at fault; io.
 Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
                                                         const ExpiryOptions& expiry);
+
+/// The lines of kv-txn --sync.
+struct WantedKeys {
+  std::vector<msg::TxnKey> lines;
+  /// Set if lines were exported from the target by a snapshot: the sum of hash_of_version() for the
+  /// keys whose lines have been removed since, and their number.
+  std::optional<SnapshotLine> removed;
+};
+/// The same for any number of lines, of which some may have been removed from their snapshot. A
+/// line loses its context if its source is another key, or is not `target`.
+Result<WantedKeys> read_wanted_lines(ByteSource& source, const ExpiryOptions& expiry,
+                                     const KeyspaceName& target);
 
 /// Returns the indices of the keys whose values are asked for.
 std::vector<size_t> read_keys_of(const msg::ClientTxn& txn);

@@ -12,13 +12,6 @@ namespace kv {
 
 namespace {
 
-Result<msg::PutDone> transact(Session& session, msg::ClientTxn txn) {
-  KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
-  msg::PutDone done = session.client().transact(std::move(txn));
-  if (done.answer == Answer::ok) return done;
-  return fail(error_of_transaction(done));
-}
-
 /// Returns what is to be printed.
 Result<std::string> transact_by_lines(Session& session, const TxnOptions& options) {
   DescriptorSource source(0, "stdin");
@@ -64,6 +57,8 @@ std::string for_stdout(const std::string& json) {
 }
 
 Result<std::string> perform_txn(const TxnOptions& options, const ClientFlags& flags) {
+  if (options.dry_run || options.yes)
+    return fail(ErrorKind::invalid, "--dry-run and --yes need --sync");
   if (options.json_lines && (options.with || options.print || !options.keys.empty()))
     return fail(ErrorKind::invalid,
                 "--jsonl reads the keys from stdin, and takes no KEY, --with or --print");
@@ -76,6 +71,13 @@ Result<std::string> perform_txn(const TxnOptions& options, const ClientFlags& fl
 }
 
 }  // namespace
+
+Result<msg::PutDone> transact(Session& session, msg::ClientTxn txn) {
+  KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
+  msg::PutDone done = session.client().transact(std::move(txn));
+  if (done.answer == Answer::ok) return done;
+  return fail(error_of_transaction(done));
+}
 
 Result<std::vector<msg::KeyRecord>> read_snapshot(Session& session,
                                                   const std::vector<std::string>& keys) {

@@ -17,13 +17,17 @@
 namespace kv {
 
 struct TxnOptions {
-  std::vector<std::string> keys;
+  std::vector<std::string> keys;    ///< With `sync`: the directory.
+  std::optional<std::string> sync;  ///< The prefix (sync_command.h).
   std::optional<std::string> with;  ///< The filter, a shell command.
   ExpiryOptions expiry;
-  bool json_lines = false, print = false;
+  bool json_lines = false, print = false, dry_run = false, yes = false;
 };
 
 ExitCode run_txn(const TxnOptions& options, const ClientFlags& flags, const Messages& messages);
+
+/// Errors: invalid, denied, unavailable, unknown, conflict.
+Result<msg::PutDone> transact(Session& session, msg::ClientTxn txn);
 
 /// Reads the keys as of one moment. A missing key has a record without a sibling.
 /// Errors: invalid, denied, unavailable.

@@ -57,7 +57,7 @@ Status WatchExec::note(const WatchEvent& event, BytesView line) {
   return {};
 }
 
-Result<bool> WatchExec::run_if_due(bool is_quiet) {
+Result<bool> WatchExec::run_if_due(bool is_quiet, const std::function<bool()>& keep_watching) {
   const Instant now = clock_.now();
   if (!due_ || now < retry_at_ || !(options_.once || is_quiet || now >= *due_)) return false;
   // The command must not take a part of the state for all of it.
@@ -65,15 +65,17 @@ Result<bool> WatchExec::run_if_due(bool is_quiet) {
   const int input = lines_ ? ::fileno(lines_.get()) : -1;
   if (lines_ && (std::fflush(lines_.get()) != 0 || ::lseek(input, 0, SEEK_SET) != 0))
     return cannot_keep_lines();
+  bool has_watched = true;
+  const auto meanwhile = [&] { has_watched = keep_watching() && has_watched; };
   const Status ran =
-      options_.command ? run_shell(*options_.command, "the command", input) : Status();
+      options_.command ? run_shell(*options_.command, "the command", input, meanwhile) : Status();
   if (!ran && options_.retry) {
     retry_pause_ = doubled(retry_pause_, kRetryPauseMax, kRetryPauseMin);
     retry_at_ = clock_.now() + retry_pause_;
     messages_.say(ran.error().what + "; it runs again in " + format_duration(retry_pause_));
     return false;
   }
-  due_.reset();
+  due_ = has_watched ? std::nullopt : std::optional(clock_.now());
   lines_.reset();
   retry_pause_ = {};
   if (!ran && options_.once) return fail(ran.error());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -24,8 +25,10 @@ class WatchExec {
   /// `line` is what kv-watch has printed for the event. Errors: io.
   Status note(const WatchEvent& event, BytesView line);
   /// Runs the command if it is due. `is_quiet`: all known changes are printed. Returns true if
-  /// --once ends the watch. Errors: io (the command of --once failed).
-  Result<bool> run_if_due(bool is_quiet);
+  /// --once ends the watch. `keep_watching` is called while the command runs, and waits for a
+  /// moment. If it returns false, the command runs once more. Errors: io (the command of --once
+  /// failed).
+  Result<bool> run_if_due(bool is_quiet, const std::function<bool()>& keep_watching);
 
  private:
   struct CloseFile {

@@ -8,9 +8,18 @@
 
 namespace kv {
 
+namespace {
+
+bool needs_get(const msg::ScanDone& page, const msg::KeyRecord& row) {
+  const bool must_be_agreed = page.newest_epoch != 0;
+  return row.record.intent || (must_be_agreed && row.record.kind != RecordKind::linearizable);
+}
+
+}  // namespace
+
 bool PageSettler::is_needed(const msg::ScanDone& page) {
-  return std::ranges::any_of(
-      page.records, [](const msg::KeyRecord& row) { return static_cast<bool>(row.record.intent); });
+  return std::ranges::any_of(page.records,
+                             [&page](const msg::KeyRecord& row) { return needs_get(page, row); });
 }
 
 void PageSettler::start(const Moment& at, StepActions* actions) {
@@ -21,9 +30,11 @@ void PageSettler::start(const Moment& at, StepActions* actions) {
 void PageSettler::read_more(StepActions* actions) {
   reading_.clear();
   for (size_t i = 0; i < page_.records.size() && reading_.size() < reads_at_once_; ++i) {
-    if (!page_.records[i].record.intent) continue;
+    if (!needs_get(page_, page_.records[i])) continue;
     reading_.push_back(i);
-    actions->add(page_.records[i].key.view(), step_of(ChangeVerb::read), deadline_);
+    RegisterChange read = step_of(ChangeVerb::read);
+    read.omits_value = request_.keys_only;
+    actions->add(page_.records[i].key.view(), std::move(read), deadline_);
   }
   if (!reading_.empty()) return;
   // A key may have got a larger value since the scan read it.
@@ -44,6 +55,7 @@ void PageSettler::on_answers(StepAnswers answers, const Moment& /*at*/, StepActi
     } else {
       return abandon(Answer::unavailable, answers[i].detail, actions);
     }
+    if (request_.is_agreed) continue;
     if (row.record.siblings.empty()) row.key = {};
     if (request_.keys_only) row.record = {};
   }

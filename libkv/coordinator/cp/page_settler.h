@@ -1,4 +1,5 @@
-// Completes a page of a scan in which some records have intents. It reads each of those keys as a
+// Completes a page of a scan in which some records have intents, or are not known to be agreed
+// although they must be (ClientScan::is_agreed). It reads each of those keys as a
 // get does, which settles the intent, and puts the result in the record's place.
 //
 // If such a read fails, the page fails. A salvage shows the value beneath the intent instead, and

@@ -84,7 +84,7 @@ RegisterMachine::Outcome try_lock(RegisterMachine::Asked& asked, RegisterDraft* 
   // A record holds the new value beside the old one.
   constexpr size_t kBothBytesMax = limits::value_bytes_max_ceiling + limits::transaction_bytes_max;
   if (request.key.view() != own.primary &&
-      draft->value_bytes() + request.change->value.size() > kBothBytesMax)
+      draft->value_bytes() + request.stored_bytes() > kBothBytesMax)
     return outcome(Answer::invalid);
   if (request.change->continues()) {
     if (!held.is_of(own.attempt) || held->is_committed || held->primary != own.primary)
@@ -216,7 +216,7 @@ void RegisterMachine::bid(const Step& step) {
   for (const Asked& asked : asked_) {
     if (lacks_ancestors(asked.request)) oldest_in_doubt_ = std::ranges::min(asked.request.made_in);
     if (is_new_lock(asked.request))
-      reserved_bytes_ = std::max(reserved_bytes_.value_or(0), asked.request.change->value.size());
+      reserved_bytes_ = std::max(reserved_bytes_.value_or(0), asked.request.stored_bytes());
   }
   ask(msg::RegisterVerb::prepare, step);
   phase_ = Phase::preparing;
@@ -226,7 +226,7 @@ void RegisterMachine::bid(const Step& step) {
 /// small, a majority reserves the space before.
 bool RegisterMachine::needs_reservation(const RegisterRequest& request, const Record& held) const {
   if (!is_new_lock(request)) return false;
-  const size_t bytes = request.change->value.size();
+  const size_t bytes = request.stored_bytes();
   return reserved_bytes_ < bytes && held.value_bytes() + bytes > thresholds.lead_value_bytes_max;
 }
 
@@ -359,6 +359,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       (asked++)->outcome = Outcome{};
       continue;
     }
+    request.held_bytes = draft.value_bytes();
     const Fate fate = fate_of(request, held, round, draft, answers_.ancestors_of(held.ballot));
     if ((fate == Fate::unknown && lacks_ancestors(request)) || needs_reservation(request, held)) {
       ++asked;  // It came after the prepare was sent, and waits for the next one.
@@ -373,7 +374,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
       asked = asked_.erase(asked);
       continue;
     }
-    if (!has_room && !request.in_doubt && request.change->value.size() > 0) {
+    if (!has_room && !request.in_doubt && request.stored_bytes() > 0) {
       too_large.push_back(std::move(*asked));
       asked = asked_.erase(asked);
       continue;
@@ -387,7 +388,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     }
     was_in_doubt = was_in_doubt || request.in_doubt;
     asked->outcome = make(*asked, held, round, &draft);
-    adds_value |= asked->outcome->answer == Answer::ok && !request.change->value.empty();
+    adds_value |= asked->outcome->answer == Answer::ok && request.stored_bytes() > 0;
     ++asked;
   }
   for (const Asked& asked : unknown)

@@ -35,6 +35,7 @@ RegisterRequest::RegisterRequest(msg::ClientPut put, Instant now)
       handed_on(put.handed_on),
       traced(put.traced != 0),
       takes_word(put.takes_word) {
+  change->renews = put.mode == PutMode::renewal;
   // Its first try was made over nothing else.
   if (change->condition == ConditionKind::version) made_over = change->version;
   if (!put.made_over.empty()) made_over = put.made_over[0];
@@ -79,6 +80,7 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
   msg::ClientPut put = fill(msg::ClientPut());
   const RegisterChange& change = *request.change;
   put.put = change.put;
+  if (change.renews) put.mode = PutMode::renewal;
   put.tombstone = change.tombstone;
   put.value = change.value;
   put.ttl = change.ttl;
@@ -102,7 +104,9 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
                       change.old_bytes_max};
 }
 
-const char* unmet_text(ConditionKind condition) {
+const char* unmet_text(ConditionKind condition, bool renews) {
+  if (renews && condition == ConditionKind::none)
+    return "the key does not exist, and cannot be renewed";
   if (condition == ConditionKind::absent) return "the condition is not met: the key exists";
   if (condition == ConditionKind::present)
     return "the condition is not met: the key does not exist";
@@ -120,7 +124,8 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
     msg::PutDone done;
     done.id = request.id;
     done.answer = answer;
-    if (answer == Answer::conflict) done.detail = unmet_text(request.change->condition);
+    if (answer == Answer::conflict)
+      done.detail = unmet_text(request.change->condition, request.change->renews);
     done.epoch = facts.epoch;
     done.slots = static_cast<uint8_t>(facts.slots);
     done.needed = static_cast<uint8_t>(facts.needed);

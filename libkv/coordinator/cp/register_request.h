@@ -32,6 +32,8 @@ struct RegisterRequest {
   bool only_reads() const { return !change || change->only_reads(); }
   /// Returns true if the request cannot be served until this intent is settled.
   bool is_blocked_by(const SharedIntent& intent) const;
+  /// Returns the size of the value that it stores. REQUIRES: it has a change.
+  size_t stored_bytes() const { return change->renews ? held_bytes : change->value.size(); }
   size_t bytes() const { return key.size() + (change ? change->value.size() : 0); }
 
   msg::RequestId id = 0;
@@ -41,6 +43,7 @@ struct RegisterRequest {
   KeyspaceId keyspace_id = 0;  ///< If set, it must not run in a later keyspace of that name.
   SharedBytes key;
   std::optional<RegisterChange> change;  ///< None: a get.
+  size_t held_bytes = 0;                 ///< The size of the key's value in the latest round.
   bool everywhere = false;  ///< A get that has all slots that can be reached hold the record.
   /// A change that may have been made: an earlier try's, or one whose accept has no majority's
   /// answer. Then: the version that it was made over at first, if it is known.
@@ -62,7 +65,7 @@ std::variant<msg::ClientPut, msg::ClientGet, msg::TxnStep> message_of(
     const RegisterRequest& request, msg::RequestId id, Instant now);
 
 /// Returns the detail of the answer *conflict*.
-const char* unmet_text(ConditionKind condition);
+const char* unmet_text(ConditionKind condition, bool renews);
 
 /// Replies tell this beside the answer.
 struct RegisterFacts {

@@ -90,12 +90,14 @@ RegisterChange TransactionDriver::change_at(size_t index, ChangeVerb verb) const
   if (writes(asked)) change.put = request_.put;
   change.tombstone = asked.action == msg::TxnAction::remove;
   if (asked.action == msg::TxnAction::put) change.value = asked.value;
+  change.renews = asked.action == msg::TxnAction::renew;
   change.expires_at = asked.expires_at;
   if (verb == ChangeVerb::commit) return change;
   change.condition = asked.condition;
   change.version = asked.version;
   change.expected = asked.expected;
-  change.returns_value = returns_sibling(asked) || asked.condition != ConditionKind::none;
+  change.returns_value =
+      returns_sibling(asked) || change.renews || asked.condition != ConditionKind::none;
   change.omits_value = asked.action != msg::TxnAction::read;
   return change;
 }
@@ -405,7 +407,8 @@ void TransactionDriver::succeed(StepActions* actions) {
 void TransactionDriver::refuse(size_t index, StepActions* actions) {
   msg::PutDone reply;
   reply.answer = Answer::conflict;
-  reply.detail = unmet_text(request_.keys[index].condition);
+  reply.detail = unmet_text(request_.keys[index].condition,
+                            request_.keys[index].action == msg::TxnAction::renew);
   reply.records.push_back({request_.keys[index].key, {}});
   finish(std::move(reply), actions);
 }

@@ -9,6 +9,7 @@
 #include "libkv/coordinator/plan/coordinator_plan.h"
 #include "libkv/coordinator/plan/quorum.h"
 #include "libkv/coordinator/plan/reply_limit.h"
+#include "libkv/model/register.h"
 #include "libkv/model/value_outline.h"
 
 namespace kv {
@@ -151,6 +152,7 @@ void ScanMachine::send_page(MemberNumber member, Stream& stream, const Step& ste
   page.records_max = candidate.up ? records_per_page(stream) : 1;
   page.outlined = request_.keys_only || wants_outlines(member);
   page.hints_only = reads_hints();
+  page.reads_registers = request_.is_agreed;
   if (stream.record_bytes == 0) page.record_bytes_max = thresholds.large_record_bytes;
   stream.waiting = true;
   // A page is much more work than a get.
@@ -243,7 +245,7 @@ bool ScanMachine::is_sound(const Stream& stream, const std::vector<msg::KeyRecor
 // False for a page that breaks the order, has records of another kind, or that would never come to
 // an end.
 bool ScanMachine::take_page(MemberNumber member, Stream& stream, msg::ScanPageDone done) {
-  if (!is_sound(stream, done.records)) return false;
+  if (!is_sound(stream, done.records) || done.reads_registers != request_.is_agreed) return false;
   if (done.records.empty() && !done.exhausted) return false;
   stream.waiting = false;
   stream.due.reset();
@@ -414,7 +416,7 @@ void ScanMachine::advance(const Step& step) {
       return finish_page(true, step);
     }
     if (!key) return finish_page(false, step);
-    take_key(*key, step);
+    request_.is_agreed ? take_agreed_key(*key, step.at) : take_key(*key, step);
   }
 }
 
@@ -628,6 +630,45 @@ void ScanMachine::take_key(const SharedBytes& key, const Step& step) {
   bytes_ += shown.value_bytes();
 }
 
+/// Takes the key's records out of the streams, and shows the one that a get would return without a
+/// round (cp/register_read.h). If there is none, the key gets an empty record. So does one whose
+/// partition moves, because a get then also needs members that a scan does not ask.
+void ScanMachine::take_agreed_key(const SharedBytes& key, const Moment& at) {
+  const PartitionId partition =
+      partition_of(*plan_.keyspace, key.view(), plan_.map->partition_bits);
+  Record newest;
+  size_t holders = 0;
+  for (auto& [member, stream] : streams_) {
+    if (stream.head() == nullptr || stream.head()->key != key) continue;
+    Record told = stream.take_head();
+    if (stream.refilling.contains(partition)) continue;
+    if (holders == 0 || newest.ballot < told.ballot) {
+      newest = std::move(told);
+      holders = 1;
+    } else if (told.ballot == newest.ballot && told.context == newest.context) {
+      ++holders;
+    }
+  }
+  frontier_ = std::string(key.view());
+  ++looked_at_;
+  const std::vector<Slot>& slots = plan_.placement->table[partition].slots;
+  const bool is_agreed =
+      (holders >= majority_of(slots) || KV_PLANTED(snapshot_trusts_the_newest)) &&
+      std::ranges::all_of(slots, &Slot::is_stable) && !newest.intent &&
+      !has_expired(newest, at.latest());
+  // A lock of a missing key leaves such a record. It has no version of its own.
+  if (is_agreed && newest.siblings.empty()) return;
+  // The get that fills an empty record will find a value of about this size.
+  bytes_ += key.size() + (request_.keys_only ? 0 : newest.value_bytes());
+  Record& shown = records_.emplace_back(key).record;
+  if (!is_agreed) return;
+  shown.kind = RecordKind::linearizable;
+  shown.context = context_of(version_of(newest, Round()));
+  if (newest.siblings[0].tombstone) return;
+  shown.siblings = std::move(newest.siblings);
+  if (request_.keys_only) shown.siblings[0].value = {};
+}
+
 std::string ScanMachine::start_after(BytesView key) const {
   return scan_start_after(key, request_.reverse);
 }
@@ -648,6 +689,7 @@ void ScanMachine::finish_page(bool more, const Step& step) {
   if (checks_coverage())
     done.coverage = gap_.empty() ? msg::Coverage::complete : msg::Coverage::incomplete;
   done.detail = gap_;
+  if (request_.is_agreed) done.newest_epoch = std::max(newest_epoch_, done.epoch);
   if (done.more) done.next = start_after(*frontier_);
   limit_page(request_, &done);
   finished_ = true;

@@ -24,6 +24,9 @@
 //   that they have, the rest of the page is read with values from all.
 // - A record with an intent stays in the page as it is. Such a page must go through a PageSettler
 //   (coordinator/cp/page_settler.h) before a client sees it.
+// - With ClientScan::is_agreed, so must a key whose record a majority does not hold under one
+// ballot,
+//   or whose value may have expired.
 // - With ClientScan::coverage, all members of the rows are first asked for their hints
 //   (scanned_hints.h), and then all replicas for their records. The page is complete if the members
 //   that did not answer cannot form a write quorum.
@@ -136,6 +139,7 @@ class ScanMachine {
   MemberNumber choose_value_source() const;
   std::optional<Record> merge_heads(const SharedBytes& key);
   void take_key(const SharedBytes& key, const Step& step);
+  void take_agreed_key(const SharedBytes& key, const Moment& at);
   bool page_is_full() const;
   bool ids_run_short() const;
   Answer shortfall() const;

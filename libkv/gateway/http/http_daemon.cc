@@ -210,6 +210,7 @@ void HttpDaemon::handle(const std::shared_ptr<HttpExchange>& exchange) {
   switch (route->kind) {
     case Route::Kind::put:
     case Route::Kind::remove:
+    case Route::Kind::renew:
       return write_key(std::move(*route), exchange);
     case Route::Kind::add:
       return additions_.begin(std::move(*route), exchange);
@@ -239,9 +240,11 @@ void HttpDaemon::write_key(Route route, const std::shared_ptr<HttpExchange>& exc
   link_.send(
       std::move(*put), [this, exchange, value, route = std::move(route)](const ClientReply& reply) {
         const auto& done = std::get<msg::PutDone>(reply);
-        if (done.answer == Answer::conflict)
+        if (done.answer == Answer::conflict && is_conditional(exchange->request))
           return streams_.show_conflict(route.keyspace, route.key.value_or(""), false, exchange);
-        exchange->respond(response_to_put(route, value, done));
+        exchange->respond(route.kind == Route::Kind::renew
+                              ? response_to_renewal(route, exchange->request, done)
+                              : response_to_put(route, value, done));
       });
 }
 

@@ -1,5 +1,8 @@
 #include "libkv/gateway/http/key_requests.h"
 
+#include <algorithm>
+#include <array>
+
 #include "libkv/base/hash.h"
 #include "libkv/base/hex.h"
 #include "libkv/base/json_text.h"
@@ -111,6 +114,19 @@ Status set_condition(const HttpRequest& request, msg::ClientPut* put) {
   return {};
 }
 
+Status make_renewal(const HttpRequest& request, msg::ClientPut* put) {
+  if (!request.body.empty())
+    return fail(ErrorKind::invalid, "a renewal takes no body: use PUT to store a value");
+  if (put->condition == ConditionKind::absent)
+    return fail(ErrorKind::invalid, "a renewal needs its key, so it does not take If-None-Match");
+  if (put->mode == PutMode::over_context) {
+    put->condition = ConditionKind::version;
+    put->version = version_in(std::exchange(put->context, {})).value_or(kNoSuchVersion);
+  }
+  put->mode = PutMode::renewal;
+  return {};
+}
+
 }  // namespace
 
 HttpResponse error_response(const Error& error) {
@@ -199,6 +215,7 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request) {
   put.strict = route.strict;
   if (route.siblings) put.mode = PutMode::sibling;
   KV_TRY(set_condition(request, &put));
+  if (route.kind == Route::Kind::renew) KV_TRY(make_renewal(request, &put));
   if (!route.key && (put.condition == ConditionKind::version || put.mode == PutMode::over_context))
     return fail(ErrorKind::invalid,
                 "an entity tag or Kv-Context is for one key; give each line its own \"context\"");
@@ -216,6 +233,26 @@ HttpResponse response_to_put(const Route& route, const SharedBytes& value,
   if (route.kind == Route::Kind::put)
     response.headers.emplace_back("ETag", entity_tag(has_version, context, value.view()));
   return response;
+}
+
+HttpResponse response_to_renewal(const Route& route, const HttpRequest& request,
+                                 const msg::PutDone& done) {
+  if (done.answer == Answer::conflict)
+    return key_error(route, done.answer, "", {ErrorKind::not_found, ""});
+  HttpResponse response = response_to_put(route, {}, done);
+  // The value was not sent, but its hash is that in the tag which has matched.
+  const std::string* match = request.header("if-match");
+  const std::string_view tag = match != nullptr ? bare_tag(*match) : "";
+  if (done.answer == Answer::ok && tag.contains('.'))
+    response.headers.emplace_back(
+        "ETag", '"' + context_to_text(done.context).append(tag.substr(tag.find('.'))) + '"');
+  return response;
+}
+
+bool is_conditional(const HttpRequest& request) {
+  return std::ranges::any_of(
+      std::array{"if-match", "if-none-match", "kv-context"},
+      [&request](const char* name) { return request.header(name) != nullptr; });
 }
 
 }  // namespace kv::http

@@ -1,5 +1,5 @@
-// GET, PUT and DELETE of one key: the request to the cluster for each, and the response for its
-// reply. Pure.
+// GET, PUT, DELETE and the renewal of one key: the request to the cluster for each, and the
+// response for its reply. Pure.
 //
 // An entity tag is the hash of the value. In a cp keyspace the key's version stands before it, and
 // a conditional write compares that alone: a value that was changed and changed back has a new tag.
@@ -29,6 +29,11 @@ Result<msg::ClientPut> put_for(const Route& route, HttpRequest& request);
 /// `value` is what was put.
 HttpResponse response_to_put(const Route& route, const SharedBytes& value,
                              const msg::PutDone& done);
+
+HttpResponse response_to_renewal(const Route& route, const HttpRequest& request,
+                                 const msg::PutDone& done);
+/// Returns true if the write has a condition, whose failure gets 412.
+bool is_conditional(const HttpRequest& request);
 
 /// Returns the status for the error's kind, with the message of the commands as its body.
 HttpResponse error_response(const Error& error);

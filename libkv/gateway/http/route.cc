@@ -106,7 +106,7 @@ Status read_write_options(Query& query, Route* route) {
       return fail(ErrorKind::invalid, "?add=" + printable(route->addend) +
                                           ": not a decimal number such as 1, -5 or 0.25");
     KV_TRY(query.value("initial-ttl", parse_duration, &route->initial_ttl));
-  } else if (route->kind != Kind::transaction) {
+  } else if (route->kind != Kind::transaction && route->kind != Kind::renew) {
     KV_TRY(query.value("w", parse_replicas, &route->replicas));
     if (route->kind == Kind::remove || route->kind == Kind::batch_delete) return {};
     KV_TRY(query.flag("sibling", &route->siblings));
@@ -116,6 +116,8 @@ Status read_write_options(Query& query, Route* route) {
   KV_TRY(query.flag("no-expiry", &route->lifetime.never));
   if (route->keeps_expiry && route->lifetime.never)
     return fail(ErrorKind::invalid, "?keep-expiry and ?no-expiry exclude each other");
+  if (route->kind == Kind::renew && !route->lifetime.is_set())
+    return fail(ErrorKind::invalid, "a renewal needs ?ttl=DURATION or ?no-expiry");
   KV_TRY(check_initial_ttl(route->initial_ttl, route->lifetime, "?"));
   return check_expiry_options(route->lifetime, "?");
 }
@@ -158,7 +160,8 @@ bool asks_for_range(const Query& query, bool watches) {
     return std::ranges::any_of(names, [&query](const char* name) { return query.has(name); });
   };
   return has_any({"prefix", "from", "to"}) ||
-         (!watches && has_any({"limit", "cursor", "reverse", "keys", "expiry", "count"}));
+         (!watches &&
+          has_any({"limit", "cursor", "reverse", "keys", "expiry", "count", "snapshot"}));
 }
 
 Status read_read_options(Query& query, Route* route) {
@@ -177,6 +180,9 @@ Status read_read_options(Query& query, Route* route) {
     KV_TRY(query.flag("reverse", &route->reverse));
     KV_TRY(query.value("limit", parse_number, &route->limit));
     KV_TRY(read_cursor(query, route));
+    KV_TRY(query.flag("snapshot", &route->is_snapshot));
+    if (route->is_snapshot && route->is_page)
+      return fail(ErrorKind::invalid, "?snapshot and ?cursor exclude each other");
     KV_TRY(query.flag("count", &route->counts));
     if (route->counts && (route->is_page || route->keys_only || route->expiry || route->siblings))
       return fail(ErrorKind::invalid,
@@ -228,7 +234,8 @@ Result<Route> data_route(const HttpRequest& request, std::string_view rest, Quer
   KV_TRY(check_names(route));
   KV_TRY(query.flag("strict", &route.strict));
   route.kind = request.method == "PUT" ? Kind::put : Kind::remove;
-  if (request.method == "POST") route.kind = route.key ? Kind::add : Kind::load;
+  if (request.method == "POST")
+    route.kind = !route.key ? Kind::load : query.has("add") ? Kind::add : Kind::renew;
   if (route.kind == Kind::load) KV_TRY(read_batch_kind(query, &route));
   const bool reads = request.reads() || route.kind == Kind::batch_get;
   KV_TRY(reads ? read_read_options(query, &route) : read_write_options(query, &route));
@@ -269,8 +276,9 @@ Methods data_methods(std::string_view rest, const Query& query) {
   const size_t slash = std::min(rest.find('/'), rest.size());
   if (slash + 1 >= rest.size() && !query.has("key"))
     return {"GET, HEAD, POST", ", or name a key: /v1/KEYSPACE/KEY"};
-  if (query.has("add")) return {"GET, HEAD, PUT, DELETE, POST"};
-  return {"GET, HEAD, PUT, DELETE", ", or POST with ?add=N"};
+  if (query.has("add") || query.has("ttl") || query.has("no-expiry"))
+    return {"GET, HEAD, PUT, DELETE, POST"};
+  return {"GET, HEAD, PUT, DELETE", ", or POST with ?add=N or ?ttl=DURATION"};
 }
 
 HttpResponse not_allowed(const HttpRequest& request, const Methods& methods) {
@@ -283,8 +291,7 @@ HttpResponse not_allowed(const HttpRequest& request, const Methods& methods) {
 
 /// HTTP gives such a request an empty body, whatever the client sends after the head.
 bool lacks_body(const HttpRequest& request, const Route& route) {
-  const bool needs_body =
-      request.method == "PUT" || (request.method == "POST" && route.kind != Kind::add);
+  const bool needs_body = request.method == "PUT" || (request.method == "POST" && !route.key);
   return needs_body && request.header("content-length") == nullptr &&
          request.header("transfer-encoding") == nullptr;
 }

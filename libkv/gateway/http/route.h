@@ -23,6 +23,7 @@ struct Route {
     put,
     remove,
     add,
+    renew,
     load,
     batch_get,
     batch_delete,
@@ -49,8 +50,9 @@ struct Route {
   uint8_t replicas = 0;                 ///< R or W; 0: the keyspace's.
   bool strict = false, keys_only = false, reverse = false, expiry = false, warnings = false;
   bool keeps_expiry = false;
-  bool siblings = false;  ///< A read lists all siblings, and a put adds one.
-  bool counts = false;    ///< A scan returns only the number of its keys.
+  bool siblings = false;     ///< A read lists all siblings, and a put adds one.
+  bool is_snapshot = false;  ///< A scan reads its range at one moment.
+  bool counts = false;       ///< A scan returns only the number of its keys.
   /// A get that shows the key of a write whose condition has failed. Its status is 412.
   bool follows_conflict = false;
 

@@ -1,7 +1,10 @@
-// GET /v1/KEYSPACE/?prefix=P, as one stream, with ?cursor, or with ?count.
+// GET /v1/KEYSPACE/?prefix=P, as one stream, with ?cursor, with ?count, or with ?snapshot.
 #include <algorithm>
 #include <utility>
 
+#include "libkv/command/keys/snapshot_lines.h"
+#include "libkv/frontend/range_snapshot.h"
+#include "libkv/gateway/http/ask.h"
 #include "libkv/gateway/http/key_requests.h"
 #include "libkv/gateway/http/stream.h"
 
@@ -23,14 +26,34 @@ Error doubtful_error(const ScanCursor& cursor) {
   return {ErrorKind::unavailable, doubtful_text(cursor.doubtful())};
 }
 
-/// Appends the lines that kv-scan prints for a record.
+/// Appends the lines that kv-scan prints for a record. `snapshot` is the field of that name.
 void append_scanned(Stream& stream, const msg::KeyRecord& found, const KeyspaceName& origin,
-                    bool has_ttl) {
+                    bool has_ttl, std::string_view snapshot = {}) {
   const Route& route = stream.route;
   if (route.keys_only) return stream.text.append(JsonLine().bytes("key", found.key.view()).line());
   stream.text.append_record(
       found.key.view(), found.record,
-      {route.siblings, route.expiry, route.siblings ? &origin : nullptr, has_ttl});
+      {route.siblings, route.expiry, route.siblings || route.is_snapshot ? &origin : nullptr,
+       has_ttl, snapshot});
+}
+
+Task<> respond_with_count(Stream& stream, uint64_t count) {
+  stream.head = {200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}};
+  stream.text.append(std::to_string(count) + "\n");
+  return stream.finish();
+}
+
+Task<> respond_with_snapshot(Stream& stream, const RangeSnapshot& snapshot) {
+  if (stream.route.counts) co_return co_await respond_with_count(stream, snapshot.records.size());
+  stream.head = stream_head(kJsonLinesType);
+  const KeyspaceName origin{stream.context.link.cluster(), stream.route.keyspace};
+  SnapshotLine line = first_line_of(snapshot.records);
+  for (const msg::KeyRecord& found : snapshot.records) {
+    append_scanned(stream, found, origin, snapshot.has_ttl, snapshot_text(line));
+    ++line.index;
+    if (stream.is_full()) co_await stream.flush();
+  }
+  co_await stream.finish();
 }
 
 /// Returns how many bytes to reserve for the page after this one. A scan of small values does with
@@ -115,9 +138,40 @@ Task<> count_range(Stream& stream) {
     if (cursor.doubtful() > 0) co_return co_await stream.end_with(doubtful_error(cursor));
     count += page.records.size();
   }
-  stream.head = {200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}};
-  stream.text.append(std::to_string(count) + "\n");
-  co_await stream.finish();
+  co_await respond_with_count(stream, count);
+}
+
+/// Reserves memory, reads the whole range into it, and responds. If the range does not fit, it
+/// waits for more memory and begins again.
+Task<> scan_snapshot(Stream& stream) {
+  const Route& route = stream.route;
+  StreamContext& context = stream.context;
+  if (route.replicas != 0)
+    co_return co_await stream.end_with({ErrorKind::invalid, "?snapshot and ?r exclude each other"});
+  const size_t bytes_max = context.link.memory_bytes() / 4;
+  for (size_t bytes = Stream::kSmallBytes;;) {
+    Reservation memory =
+        co_await stream.reserve(bytes, std::min(4 * stream.page_bytes(), bytes_max));
+    const size_t for_page = std::min(memory.bytes() / 2, stream.page_bytes());
+    const Result<RangeSnapshot> snapshot = co_await read_range_snapshot(
+        {route.keyspace, route.range, context.timeout, route.keys_only || route.counts,
+         route.reverse, route.limit, memory.bytes() - for_page},
+        [&context](ClientMessage request) {
+          return ask(context.link, context.scheduler, std::move(request));
+        },
+        [&context] { return context.link.now(); });
+    if (snapshot) {
+      memory.resize(memory_of(snapshot->records));
+      co_return co_await respond_with_snapshot(stream, *snapshot);
+    }
+    if (snapshot.error().code != ErrorCode::snapshot_too_large)
+      co_return co_await stream.end_with(snapshot.error());
+    if (bytes == bytes_max)
+      co_return co_await stream.respond(text_response(
+          413,
+          "the range needs more than a quarter of http.memory for a snapshot; read a smaller one"));
+    bytes = std::min(8 * memory.bytes(), bytes_max);
+  }
 }
 
 /// Reserves memory for a page, and reads until that is half full or the range ends. Only then does

@@ -43,9 +43,14 @@ HttpResponse stream_head(const char* content_type) {
 }
 
 size_t memory_of(const ClientReply& reply) {
-  if (const auto* got = std::get_if<msg::GetDone>(&reply)) return memory_of(got->record);
+  const auto* got = std::get_if<msg::GetDone>(&reply);
+  return got != nullptr ? memory_of(got->record)
+                        : memory_of(std::get<msg::ScanDone>(reply).records);
+}
+
+size_t memory_of(const std::vector<msg::KeyRecord>& records) {
   size_t bytes = 0;
-  for (const msg::KeyRecord& found : std::get<msg::ScanDone>(reply).records)
+  for (const msg::KeyRecord& found : records)
     bytes += sizeof found + found.key.size() + memory_of(found.record);
   return bytes;
 }

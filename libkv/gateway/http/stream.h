@@ -125,6 +125,7 @@ class Stream {
 HttpResponse stream_head(const char* content_type);
 /// Returns the memory of the reply's records.
 size_t memory_of(const ClientReply& reply);
+size_t memory_of(const std::vector<msg::KeyRecord>& records);
 /// Returns the size with which to ask again, or 0 unless the answer is *too_large*.
 size_t needed_bytes(const ClientReply& reply);
 /// Returns what to reserve for that size. The margin bounds the retries for a value that grows.
@@ -138,6 +139,7 @@ HttpResponse response_to_small_get(const StreamContext& context, const Route& ro
 Task<> get_key(Stream& stream, size_t value_bytes);
 Task<> scan(Stream& stream);
 Task<> scan_page(Stream& stream);
+Task<> scan_snapshot(Stream& stream);
 Task<> count_range(Stream& stream);
 Task<> watch(Stream& stream);
 Task<> batch_get(Stream& stream);

@@ -20,6 +20,7 @@ Task<> task_for(Stream& stream, size_t value_bytes) {
     case Route::Kind::get:
       return get_key(stream, value_bytes);
     case Route::Kind::scan:
+      if (stream.route.is_snapshot) return scan_snapshot(stream);
       if (stream.route.counts) return count_range(stream);
       return stream.route.is_page ? scan_page(stream) : scan(stream);
     case Route::Kind::watch:

@@ -17,10 +17,10 @@ constexpr size_t kTransactionBodyMax = limits::transaction_bytes_max * 3 / 2;
 
 Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request) {
   KV_TRY(check_write_headers(request));
-  for (const char* name : {"if-match", "if-none-match", "kv-context"})
-    if (request.header(name) != nullptr)
-      return fail(ErrorKind::invalid, std::string("a transaction does not take the header ") +
-                                          name + ": give each line its own condition");
+  if (is_conditional(request))
+    return fail(ErrorKind::invalid,
+                "a transaction does not take If-Match, If-None-Match or Kv-Context: give each line "
+                "its own condition");
   msg::ClientTxn txn;
   txn.keyspace = route.keyspace;
   StringSource body(std::exchange(request.body, {}));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libkv/base/planted.h"
 #include "libkv/base/thresholds.h"
 #include "libkv/protocol/messages/answer_to.h"
 
@@ -34,8 +35,9 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
     const PartitionKey partition{placement->id, id};
     const PartitionRow& row = placement->table[id];
     const Standing standing = standing_of(row, core_.partitions.member);
-    if (!standing.any()) continue;
+    // By the asker's map, this member may still be a replica, whose empty page would count.
     if (request.epoch < row.changed) return Answer::stale_epoch;
+    if (!standing.any()) continue;
     if (!request.hints_only && standing.holds_own() &&
         !core_.partitions.outdated.contains(partition))
       add(request, Space::own, partition, sources);
@@ -43,7 +45,11 @@ Answer Scans::plan(const msg::ScanPage& request, std::vector<Source>* sources,
       add(request, Space::hint, partition, sources);
     const bool lacks_own = standing.filling || (standing.slot && core_.partitions.lacks_keys(
                                                                      request.keyspace, partition));
-    if (core_.partitions.in_doubt || (lacks_own && !request.hints_only)) refilling->push_back(id);
+    const bool has_no_vote =
+        request.reads_registers && standing.holds_own() &&
+        (core_.partitions.is_silent(partition) || core_.partitions.outdated.contains(partition));
+    if (core_.partitions.in_doubt || has_no_vote || (lacks_own && !request.hints_only))
+      refilling->push_back(id);
   }
   return Answer::ok;
 }
@@ -175,13 +181,20 @@ void Scans::finish(const Asked& asked, Result<ScanMerge::Page>* page,
     done.refilling = refilling;
     done.unjudged = merely_unjudged(request.keyspace, refilling);
     done.outlined = request.outlined;
+    done.reads_registers = request.reads_registers;
     for (const PartitionKey& partition : damaged) {
       done.answer = Answer::corrupt;
       done.refilling.push_back(partition.partition);
       std::erase(done.unjudged, partition.partition);
     }
   }
-  core_.answers.answer(asked.asker, done);
+  if (!done.reads_registers || KV_PLANTED(show_before_durable))
+    return core_.answers.answer(asked.asker, done);
+  core_.store.durable.when_all_durable(
+      [this, asker = asked.asker, done = std::move(done)](const Status& durable) mutable {
+        if (!durable) done.answer = Answer::io;
+        core_.answers.answer(asker, done);
+      });
 }
 
 }  // namespace kv

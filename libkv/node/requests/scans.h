@@ -40,8 +40,8 @@ class Scans {
   bool waits_in_vain(Asker asker) const;
   /// Begins to read the page, or refuses it.
   void begin(const Asked& asked);
-  /// The member's partitions of the keyspace's placement; stale_epoch if one of them has changed
-  /// since the map that the asker planned with.
+  /// The member's partitions of the keyspace's placement; stale_epoch if any of the span has
+  /// changed since the map that the asker planned with.
   Answer plan(const msg::ScanPage& request, std::vector<Source>* sources,
               std::vector<PartitionId>* refilling) const;
   void add(const msg::ScanPage& request, Space space, const PartitionKey& partition,

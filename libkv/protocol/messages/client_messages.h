@@ -160,6 +160,7 @@ enum class TxnAction : uint8_t {
   put = 2,
   remove = 3,
   probe = 4,  ///< A read that returns an empty value in place of the real one.
+  renew = 5,  ///< As PutMode::renewal. The key must exist.
 };
 
 struct TxnKey {
@@ -420,8 +421,12 @@ struct ClientScan {
   /// As in ClientGet, for the page's keys and values together. The page ends before a record that
   /// does not fit. If that is its first one, the answer is *too_large*. A watch ignores it.
   uint64_t reply_bytes_max = 0;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z, aa, ab)
-  static constexpr size_t kLaterFields = 16;
+  /// In a cp keyspace, each key is read as a get would read it, and has its version as the context.
+  /// Deleted keys are listed, too, without a sibling. With `keys_only`, values are empty. Snapshots
+  /// are made of such pages (frontend/range_snapshot.h).
+  bool is_agreed = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, s, t, u, v, w, x, y, z, aa, ab, ac)
+  static constexpr size_t kLaterFields = 17;
 };
 
 struct ScanDone {
@@ -448,8 +453,10 @@ struct ScanDone {
   /// The size of the key and values of the record that did not fit: the first one for *too_large*,
   /// and the one after the page for *ok*. It is 0 if the page has ended for another reason.
   uint64_t needed_bytes = 0;
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r)
-  static constexpr size_t kLaterFields = 10;
+  /// Only for ClientScan::is_agreed: no replica had a newer map than this when it read its keys.
+  Epoch newest_epoch = 0;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n, o, p, q, r, s)
+  static constexpr size_t kLaterFields = 11;
 };
 
 }  // namespace kv::msg

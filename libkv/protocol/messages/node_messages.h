@@ -215,7 +215,11 @@ struct ScanPage {
   bool outlined = false;          ///< Outlines replace the values (model/value_outline.h).
   PartitionSpan span = {};        ///< If set, only these are read.
   bool hints_only = false;        ///< The member's own records are not needed.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l)
+  /// The page counts as a read of each key's register: it is answered once it is durable, and lists
+  /// the partitions that take no part in rounds as refilling.
+  bool reads_registers = false;
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j, k, l, n)
+  static constexpr size_t kLaterFields = 1;
 };
 
 struct KeyRecord {
@@ -241,7 +245,9 @@ struct ScanPageDone {
   uint64_t record_bytes = 0;           ///< Of the first one, which is larger than was asked for.
   bool outlined = false;
   std::vector<PartitionId> unjudged;  ///< Those of `refilling` that are as ReadDone::unjudged says.
-  KV_FIELDS(a, b, c, d, e, f, g, h, i)
+  bool reads_registers = false;  ///< As requested, unless the member runs the previous release.
+  KV_FIELDS(a, b, c, d, e, f, g, h, i, j)
+  static constexpr size_t kLaterFields = 1;
 };
 
 /// A step of a round for a linearizable key (coordinator/cp/register_machine.h). On the wire:

@@ -9,7 +9,8 @@
 namespace kv {
 
 inline bool writes(const msg::TxnKey& key) {
-  return key.action == msg::TxnAction::put || key.action == msg::TxnAction::remove;
+  return key.action == msg::TxnAction::put || key.action == msg::TxnAction::remove ||
+         key.action == msg::TxnAction::renew;
 }
 
 inline bool changes_keys(const msg::ClientTxn& txn) {

@@ -42,6 +42,17 @@ TEST(WatchedState, ARenewalKeepsTheValueAndHasOrRemovesAnExpiry) {
   EXPECT_EQ(state.note("k", {}), values);
 }
 
+TEST(WatchedState, AWriteAfterTheExpiryIsNoRenewal) {
+  for (const bool resets : {false, true}) {
+    WatchedState state;
+    state.note("k", record_with_value("1", 1, wall_time_of(10)));
+    state.end_listing();
+    if (resets) state.begin_listing();
+    const auto noted = state.note("k", record_with_value("1", 10, wall_time_of(20)));
+    EXPECT_EQ(resets ? state.end_listing() : noted, values);
+  }
+}
+
 TEST(WatchedState, AListingIsComparedWithTheStateBeforeTheFirstReset) {
   WatchedState state;
   state.note("k", record_with_value("1"));

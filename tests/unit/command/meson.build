@@ -1,6 +1,7 @@
 unit_tests += {'command': files(
   'answers_test.cc',
   'filter_test.cc',
+  'range_snapshot_test.cc',
   'replicas_test.cc',
   'trace_text_test.cc',
   'admin/admin_word_test.cc',

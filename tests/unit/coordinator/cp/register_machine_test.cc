@@ -205,6 +205,25 @@ TEST_F(IntentRoundsTest, ALockReservesTheValueThatAStaleReplicaLacks) {
   EXPECT_EQ(verb(), msg::RegisterVerb::accept);
 }
 
+TEST_F(IntentRoundsTest, TheLockOfARenewalReservesTheCopyOfItsValue) {
+  const SharedBytes value(std::string(200'000, 'v'));
+  RegisterRequest large = put(1);
+  large.change->value = value;
+  run(std::move(large));
+  at_.wall += 1s;
+  RegisterRequest renewal = step(ChangeVerb::lock, 5);
+  renewal.change->renews = true;
+  renewal.change->value = {};
+  begin(std::move(renewal));
+  for (const MemberNumber member : msg::Members{2, 3}) answer(member);
+  ASSERT_EQ(verb(), msg::RegisterVerb::prepare);
+  EXPECT_EQ(asked_[2].locked_value_bytes, value.size());
+  finish();
+  EXPECT_EQ(run(step(ChangeVerb::apply, 5)), Answer::ok);
+  EXPECT_EQ(version_of(held_[2], 0), (Version{9, 5}));
+  EXPECT_TRUE(held_[2].siblings.at(0).value == value);
+}
+
 TEST_F(IntentRoundsTest, ACommittedPrimaryServesGetsAndPutsAndCannotBeAborted) {
   run(step(ChangeVerb::lock, 5, "k"));
   EXPECT_EQ(run(step(ChangeVerb::clear, 5)), Answer::conflict);

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "libkv/model/register.h"
 #include "libkv/model/value_outline.h"
 #include "tests/kit/small_ring.h"
 
@@ -26,6 +27,7 @@ class ScanWorld {
   std::map<MemberNumber, std::string> damaged;        ///< It cannot read this key's partition.
   std::set<MemberNumber> asked;
   int pages_with_values = 0;
+  MemberNumber old_release = 0;           ///< This member ignores `reads_registers`.
   std::map<std::string, uint64_t> large;  ///< Keys, and the bytes that they are said to have.
   std::vector<msg::Underway> underway;
   ScanSettings settings;
@@ -120,6 +122,7 @@ class ScanWorld {
     if (page.reverse) std::reverse(found.begin(), found.end());
     msg::ScanPageDone done;
     done.id = page.id;
+    done.reads_registers = page.reads_registers && member != old_release;
     if (damaged.contains(member)) {
       done.answer = Answer::corrupt;
       done.refilling = {partition(damaged[member])};
@@ -180,6 +183,67 @@ TEST(ScanMachine, APageKeepsWithinTheBytesThatItsClientAccepts) {
   EXPECT_EQ(refusal.answer, Answer::too_large);
   EXPECT_EQ(refusal.needed_bytes, 6U);
   EXPECT_TRUE(refusal.records.empty());
+}
+
+class AgreedScanTest : public ::testing::Test {
+ protected:
+  AgreedScanTest() {
+    world_.ring.map.keyspaces[0].kind = KeyspaceKind::cp;
+    world_.take_down(3);
+  }
+
+  /// Returns the member's new value of the key, which the round `version` has written.
+  Sibling& accept(MemberNumber member, const std::string& key, uint64_t version) {
+    Record& record = world_.held[member][key];
+    record = {RecordKind::linearizable, context_of({1, version}), {Sibling()}};
+    record.ballot = {1, version, 1, 0};
+    record.siblings[0].value = SharedBytes(key + std::to_string(version));
+    return record.siblings[0];
+  }
+  /// Returns the keys that need no get, each with its version, and the others with a question mark.
+  std::string agreed() {
+    msg::ClientScan scan;
+    scan.is_agreed = true;
+    const msg::ScanDone done = world_.page(scan);
+    std::string text = done.answer == Answer::ok ? "" : "failed";
+    for (const msg::KeyRecord& row : done.records) {
+      const std::optional<Version> version = version_in(row.record.context);
+      text.append(row.key.view()).append(version ? std::to_string(version->number) : "?");
+      text += version && row.record.siblings.empty() ? "- " : " ";
+    }
+    return text + (done.more ? "more" : "");
+  }
+
+  ScanWorld world_{3, 2, true};
+};
+
+TEST_F(AgreedScanTest, OnlyWhatAMajorityHoldsUnderOneBallotNeedsNoGet) {
+  for (const MemberNumber member : msg::Members{1, 2}) {
+    accept(member, "a", 1);
+    accept(member, "b", member);
+    accept(member, "d", 4).tombstone = true;
+    accept(member, "e", 5).expiry = WallTime();
+  }
+  accept(2, "c", 3);
+  EXPECT_EQ(agreed(), "a1 b? c? d4- e? ");
+}
+
+TEST_F(AgreedScanTest, TheKeysOfAPartitionThatMovesNeedGets) {
+  for (const MemberNumber member : msg::Members{1, 2}) accept(member, "a", 1);
+  world_.ring.map.members.emplace_back().number = 4;
+  world_.ring.slot(0) = {1, 4, SlotStage::write_both};
+  EXPECT_EQ(agreed(), "a? ");
+}
+
+TEST_F(AgreedScanTest, TheValuesOfThoseGetsCountTowardsThePage) {
+  for (const char* key : {"a", "b", "c"}) accept(1, key, 1);
+  world_.settings.bytes_max = 6;
+  EXPECT_EQ(agreed(), "a? b? more");
+}
+
+TEST_F(AgreedScanTest, AReplicaOfThePreviousReleaseDoesNotCount) {
+  world_.old_release = 2;
+  EXPECT_EQ(agreed(), "failed");
 }
 
 msg::ClientScan covering(msg::Coverage coverage = msg::Coverage::complete) {

@@ -429,6 +429,18 @@ TEST_F(ReadTest, AScanOfAnOlderMapIsRefused) {
   EXPECT_EQ(answers.last<msg::ScanPageDone>().answer, Answer::stale_epoch);
 }
 
+TEST_F(ReadTest, AScanOfAnOlderMapIsAlsoRefusedByAFormerReplica) {
+  open(1, map_with_rows(5, [](PartitionRow& row) {
+         for (Slot& slot : row.slots) slot.owner = slot.owner == 1 ? 4 : slot.owner;
+         row.fallbacks.clear();
+       }));
+  msg::ScanPage request = page_of("", "");
+  request.epoch = 4;
+  replica->on({1}, request);
+  run();
+  EXPECT_EQ(answers.last<msg::ScanPageDone>().answer, Answer::stale_epoch);
+}
+
 TEST_F(ReadTest, ALargeRecordIsToldByItsSizeUntilItIsAskedForWhole) {
   settings.value_bytes_max = 2 * thresholds.large_record_bytes;
   open();
