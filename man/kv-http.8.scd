@@ -62,6 +62,9 @@ It serves data over TCP only if it has a token or admits all local users; see *A
 :  /metrics
 :  returns the metrics
 |  GET
+:  /openapi.json
+:  describes these routes in OpenAPI 3.1, for generators of clients
+|  GET
 :  /
 :  returns the console
 
@@ -290,7 +293,7 @@ not part of the text that you copy.
 # ACCESS
 
 *Token*
-	If _http.token\_file_ is set, a request needs the header _Authorization: Bearer TOKEN_. Only _/health_, the console's static
+	If _http.token\_file_ is set, a request needs the header _Authorization: Bearer TOKEN_. Only _/health_, _/openapi.json_, the console's static
 	files and CORS preflight requests are exempt.
 
 *Local users*
@@ -316,7 +319,7 @@ not part of the text that you copy.
 	proxy that passes on its public name therefore needs a token or a Unix socket.
 
 *Origin*
-	Even with a token, an _Origin_ must be the gateway's own or be listed in _http.origins_, except for the console's files.
+	Even with a token, an _Origin_ must be the gateway's own or be listed in _http.origins_, except for the console's files and _/openapi.json_.
 	There is no wildcard.
 
 *CORS*

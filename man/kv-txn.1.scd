@@ -98,17 +98,20 @@ To renew the lines of *kv-scan --jsonl* with *--ttl*, first pass them through *j
 transaction, writes the keys that differ and deletes those that the input lacks. It asks before it deletes. It refuses empty input, keys outside
 the prefix, and more changes than the *LIMITS* allow. The input may have any number of unchanged keys.
 
-Each file below _DIRECTORY_, also a hidden one, stands for the key that is _PREFIX_ followed by its relative path. Only _.git_ is left out. A symbolic link, a special
+Each file below _DIRECTORY_, also a hidden one, stands for the key that is _PREFIX_ followed by its relative path. Only _.git_ is left out. The prefix must end
+with a separator such as _/_. A symbolic link, a special
 file or an unreadable file is an error. With *--jsonl*, each line needs a _value_, or _"delete":true_, and its only condition may be a
 _context_. That is ignored if the line's _source_ names another key, keyspace or cluster. An equal value is written only if the line or an
-option asks for another expiry.
+option asks for another expiry. Without such a request, a changed value expires as in *FILTERS*. An expiry that has passed is an error.
 
 Each change is made only if its key still has its line's context, or else the version in the snapshot. Otherwise nothing is stored. A key that
 appears after the snapshot stays, so run simultaneous syncs of one prefix under *kv-lock*(1).
 
-If the lines are an export of *kv-scan --snapshot --jsonl*, removing a line deletes its key, unless that has changed since the export. Keys that
-were created since then stay if no line was removed, and otherwise make the command exit 5. A pipeline that fails midway looks like removed
-lines, so with *--yes*, let it write a file first. An export of another cluster needs *jq -c 'del(.snapshot)'*.
+If the lines are an export of *kv-scan --snapshot --jsonl*, no key that has changed since the export is deleted or replaced, even if its line
+was removed or rewritten. Keys that were created since then stay if all exported lines are still there, and otherwise make the command exit 5.
+To return to an old export on purpose, or to apply one of another cluster, pass it through *jq -c 'del(.context, .snapshot)'*.
+
+A pipeline that fails midway looks like removed lines, so with *--yes*, let it write a file first.
 
 # OPTIONS
 

@@ -103,8 +103,10 @@ export_config() {
   assert_message 'deleting config/.old needs confirmation'
   assert_exit 1 script -qec 'kv-txn --sync config/ files' /dev/null <<<n
   assert_keys config/.old=old config/db/host=a config/port=80 configuration=other
+  kv-keyspace alter "$cp" --ttl 1h
   kv-txn --sync config/ files --yes
   assert_keys config/db/host=a config/new=1 config/port=81 configuration=other
+  assert_equal "$(kv-scan --prefix config/ --jsonl | jq '.expiry == "never"' | xargs)" 'true false true'
   kv-get --meta config/db/host | cmp - unchanged
   assert_equal "$(kv-txn --sync config/ files --dry-run)" ''
   echo '{"key":"config/port","value":"81"}' >line
@@ -123,6 +125,7 @@ export_config() {
 \n|the input is empty
 {"key":"config/a","value":1}\n{"key":"other","value":1}|outside the prefix
 {"key":"config/a","value":1}\n{"key":"config/a","value":1}|has two lines
+{"key":"config/port","value":1,"expiry":"2020-01-01T00:00:00Z"}|its expiry has passed
 {"key":"config/a"}|line 1: --sync needs a "value"
 {"key":"config/a","value":1,"if_absent":true}|the only condition
 {"key":"config/a","value":1}\n{"key":null,"value":null}|line 2
@@ -135,6 +138,7 @@ END
   assert_exit 8 kv-txn --sync config/ missing --yes
   echo 1 >files/a
   assert_exit 2 kv-txn --sync '' files --yes
+  assert_exit 2 kv-txn --sync config files --yes
   assert_exit 2 kv-txn --sync config/ files --yes --keyspace "$ap"
   ln -s a files/port
   assert_exit 2 kv-txn --sync config/ files --yes
@@ -163,12 +167,16 @@ END
   export_config >exported
   kv-put config/d 1
   assert_exit 5 edit 'select(.key != "config/b")'
+  assert_exit 5 edit 'if .key == "config/a" then .key = "config/d" | .value = 7 else . end'
+  assert_exit 5 edit '., (select(.key == "config/a") | {key: "config/d", value: 7})'
   edit 'if .key == "config/a" then .value = 9 else . end'
   assert_keys config/a=9 config/b=2 config/c=1 config/d=1
 
   export_config >exported
   edit 'select(.key != "config/b") | if .key == "config/c" then .key = "config/e" else . end'
   assert_keys config/a=9 config/d=1 config/e=1
+  edit 'del(.context, .snapshot)'
+  assert_keys config/a=9 config/b=2 config/c=1 config/d=1
   kv-keyspace create "$cp-copy" --kind cp
   kv-put --keyspace "$cp-copy" config/z 1
   edit . --keyspace "$cp-copy"
@@ -245,17 +253,17 @@ END
   use_cp
   save_recipes
   sed 's|config/|web/|g' render-config >render-proxy
-  start_group one bash register one 192.0.2.1:80
-  start_group two bash register two 192.0.2.2:80
+  start_group one bash register 192.0.2.1:80 1
+  start_group two bash register 192.0.2.2:80 2
   await 60 eval '(($(kv-scan --count) == 2))'
-  start_group watch kv-watch web/one
+  start_group watch kv-watch web/192.0.2.1:80
   start_group proxy bash render-proxy backends 'cat backends >>reloads'
   await 60 eval '(($(grep -c 192.0.2.1 watch.out) >= 3))'
   signal_group KILL two
-  await 60 eval '(($(grep -c "^one" reloads) >= 2))'
-  assert_equal "$(xargs <reloads)" 'one = 192.0.2.1:80 two = 192.0.2.2:80 one = 192.0.2.1:80'
-  kv-del web/one
-  await 60 kv-get web/one
+  await 60 eval '(($(grep -c 192.0.2.1 reloads) >= 2))'
+  assert_equal "$(xargs <reloads)" '192.0.2.1:80 = 1 192.0.2.2:80 = 2 192.0.2.1:80 = 1'
+  kv-del web/192.0.2.1:80
+  await 60 kv-get web/192.0.2.1:80
 }
 
 @test "the election's recipe gives each leader a higher fence" {

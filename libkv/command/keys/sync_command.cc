@@ -1,6 +1,7 @@
 #include "libkv/command/keys/sync_command.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -91,7 +92,11 @@ Status check_sync(const TxnOptions& options) {
     return usage("--sync cannot be combined with --with or --print");
   if (options.keys.size() != (options.json_lines ? 0 : 1))
     return usage("--sync needs either one directory, or --jsonl for lines on stdin");
-  if (options.sync.value_or("").empty()) return usage("--sync needs a prefix that is not empty");
+  const std::string prefix = options.sync.value_or("");
+  if (prefix.empty()) return usage("--sync needs a prefix that is not empty");
+  // The prefix `config` would store the file `port` as `configport`, and delete `configuration`.
+  if (!options.json_lines && std::isalnum(static_cast<unsigned char>(prefix.back())) != 0)
+    return usage("the prefix of a directory must end with a separator, as config/ does");
   return check_expiry_options(options.expiry);
 }
 
@@ -102,7 +107,8 @@ Result<ExitCode> sync_prefix(const TxnOptions& options, const ClientFlags& flags
   KV_TRY(check_sync(options));
   KV_ASSIGN(Session session, Session::open(flags));
   KV_ASSIGN(const WantedKeys wanted, read_wanted(session, options));
-  KV_TRY(check_wanted(options.sync.value_or(""), wanted));
+  KV_TRY(check_wanted(options.sync.value_or(""), wanted,
+                      [&session] { return session.agreed_time(); }));
   KV_ASSIGN(const RangeSnapshot present,
             read_range_snapshot(session, {.keyspace = {}, .range = {options.sync, {}, {}}}));
   KV_ASSIGN(const SyncPlan plan, plan_sync(wanted, present.records));

@@ -11,9 +11,17 @@ namespace kv {
 
 namespace {
 
+WallTime expiry_in(const msg::TxnKey& line) {
+  return std::max(line.expires_at, line.earlier_expiry);
+}
+
+bool sets_expiry(const msg::TxnKey& line) {
+  return line.never_expires || line.ttl != Duration::zero() || expiry_in(line) != WallTime();
+}
+
 /// A line that says nothing about the expiry leaves that of an equal value alone.
 bool needs_write(const msg::TxnKey& line, const Sibling& stored) {
-  const WallTime expiry = std::max(line.expires_at, line.earlier_expiry);
+  const WallTime expiry = expiry_in(line);
   if (line.value != stored.value) return true;
   if (line.never_expires) return stored.expiry.has_value();
   if (line.expires_at == WallTime() && line.ttl != Duration::zero()) return true;
@@ -22,7 +30,8 @@ bool needs_write(const msg::TxnKey& line, const Sibling& stored) {
 
 }  // namespace
 
-Status check_wanted(BytesView prefix, const WantedKeys& wanted) {
+Status check_wanted(BytesView prefix, const WantedKeys& wanted,
+                    const std::function<Result<WallTime>()>& cluster_time) {
   if (wanted.lines.empty())
     return fail(
         ErrorKind::invalid,
@@ -35,6 +44,12 @@ Status check_wanted(BytesView prefix, const WantedKeys& wanted) {
                   printable(key) + ": is outside the prefix " + printable(prefix));
     if (!named.insert(key).second)
       return fail(ErrorKind::invalid, printable(key) + ": has two lines");
+    if (expiry_in(line) == WallTime()) continue;
+    KV_ASSIGN(const WallTime now, cluster_time());
+    if (expiry_in(line) <= now)
+      return fail(ErrorKind::invalid, printable(key) +
+                                          ": its expiry has passed, so storing it would delete the "
+                                          "key: remove the line, or its expiry");
   }
   return {};
 }
@@ -49,30 +64,40 @@ Result<SyncPlan> plan_sync(const WantedKeys& wanted, std::span<const msg::KeyRec
   for (const msg::KeyRecord& row : present) keys[row.key.view()].stored = &row;
 
   SyncPlan plan;
-  std::vector<msg::KeyRecord> vanished;
+  // A line that was removed from an export has taken its context with it, but the snapshot's name
+  // still covers that. So the keys without an exported line may change only if their hashes match.
+  uint64_t unexported_hashes = 0;
+  bool changes_unexported = false;
   for (const auto& [key, sides] : keys) {
     const auto& [line, stored] = sides;
     if (line == nullptr && wanted.removed && wanted.removed->count == 0) {
       ++plan.newer_keys;
       continue;
     }
+    const Record present_record = stored != nullptr ? stored->record : Record();
+    const bool is_unexported = stored != nullptr && !wanted.kept.contains(key);
+    if (is_unexported)
+      unexported_hashes +=
+          hash_of_version(key, version_in(present_record.context).value_or(Version()));
     msg::TxnKey change = line != nullptr ? *line : msg::TxnKey{stored->key, msg::TxnAction::remove};
     const bool deletes = change.action == msg::TxnAction::remove;
-    if (stored == nullptr ? deletes : !deletes && !needs_write(change, stored->record.siblings[0]))
+    if (stored == nullptr ? deletes : !deletes && !needs_write(change, present_record.siblings[0]))
       continue;
-    if (line == nullptr) vanished.push_back(*stored);
-    if (change.condition == ConditionKind::none)
-      require_unchanged(stored != nullptr ? stored->record : Record(), &change);
+    if (change.condition == ConditionKind::none) {
+      require_unchanged(present_record, &change);
+      changes_unexported = changes_unexported || is_unexported;
+    }
+    if (!deletes && !sets_expiry(change))
+      set_expiry_of_edit({}, present_record, Renewal::by_keyspace, &change);
     plan.difference += (deletes ? "- " : stored != nullptr ? "~ " : "+ ") + printable(key) + "\n";
     plan.changes.push_back(std::move(change));
   }
-  // A removed line has taken its context with it, but the snapshot's name still covers that.
-  if (wanted.removed && !vanished.empty() && first_line_of(vanished).name != wanted.removed->name)
-    return fail(ErrorKind::conflict,
-                "nothing was stored, because the keys to delete are not those that were removed "
-                "from the export: others have changed the prefix since, or it is of another range "
-                "or cluster. Export it again, or delete the field \"snapshot\" from all lines to "
-                "delete the keys anyway");
+  if (wanted.removed && changes_unexported && unexported_hashes != wanted.removed->name)
+    return fail(
+        ErrorKind::conflict,
+        "nothing was stored, because it would delete or replace keys that the export has not "
+        "seen: others have changed the prefix since, or the export is of another range or "
+        "cluster. Export it again, or delete the field \"snapshot\" from all lines to go ahead");
   return plan;
 }
 

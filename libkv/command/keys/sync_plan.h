@@ -1,6 +1,7 @@
 // Finds the transaction with which kv-txn --sync makes a prefix equal to its input. Pure.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,11 +19,13 @@ struct SyncPlan {
   size_t newer_keys = 0;
 };
 
-/// Errors: invalid (there is no line, or a key is repeated or outside the prefix).
-Status check_wanted(BytesView prefix, const WantedKeys& wanted);
+/// `cluster_time` is called only for a line with an expiry. Errors: its own; invalid (there is no
+/// line, a key is repeated or outside the prefix, or an expiry has passed).
+Status check_wanted(BytesView prefix, const WantedKeys& wanted,
+                    const std::function<Result<WallTime>()>& cluster_time);
 
-/// `present` is a snapshot of the prefix. Errors: conflict (lines were removed from an export, and
-/// the keys that would be deleted are no longer those). REQUIRES: check_wanted() accepts the lines.
+/// `present` is a snapshot of the prefix. Errors: conflict (the input is an export, and would
+/// change a key that is newer than it). REQUIRES: check_wanted() accepts the lines.
 Result<SyncPlan> plan_sync(const WantedKeys& wanted, std::span<const msg::KeyRecord> present);
 
 }  // namespace kv

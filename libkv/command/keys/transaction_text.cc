@@ -214,7 +214,7 @@ Result<WantedKeys> read_wanted_lines(ByteSource& source, const ExpiryOptions& ex
                                      const KeyspaceName& target) {
   WantedKeys wanted;
   SnapshotTally snapshots;
-  SnapshotLine kept;
+  uint64_t kept_hashes = 0;
   KV_TRY(for_each_transaction_line(
       source, kWantedBytesMax, expiry, [&](TransactionLine line) -> Status {
         msg::TxnKey& key = wanted.lines.emplace_back(std::move(line.key));
@@ -232,12 +232,12 @@ Result<WantedKeys> read_wanted_lines(ByteSource& source, const ExpiryOptions& ex
           return may_be_renamed ? snapshots.add(*line.snapshot) : Status();
         }
         if (!line.snapshot) return {};
-        kept.name += hash_of_version(key.key.view(), key.version);
-        ++kept.count;
+        kept_hashes += hash_of_version(key.key.view(), key.version);
+        wanted.kept.emplace(key.key.view());
         return snapshots.add(*line.snapshot);
       }));
   if (const SnapshotLine all = snapshots.total(); all.count > 0)
-    wanted.removed = {.name = all.name - kept.name, .count = all.count - kept.count};
+    wanted.removed = {.name = all.name - kept_hashes, .count = all.count - wanted.kept.size()};
   return wanted;
 }
 

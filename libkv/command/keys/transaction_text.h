@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct WantedKeys {
   /// Set if lines were exported from the target by a snapshot: the sum of hash_of_version() for the
   /// keys whose lines have been removed since, and their number.
   std::optional<SnapshotLine> removed;
+  std::set<std::string, std::less<>> kept;  ///< The keys whose exported lines are still there.
 };
 /// The same for any number of lines, of which some may have been removed from their snapshot. A
 /// line loses its context if its source is another key, or is not `target`.

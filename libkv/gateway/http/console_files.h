@@ -1,4 +1,4 @@
-// The files of console/, which the build copies into the program. Pure.
+// The files of console/ and openapi.json, which the build copies into the program. Pure.
 #pragma once
 
 #include <string_view>

@@ -6,6 +6,7 @@ foreach name : ['index.html', 'console.css', 'console.js', 'bytes.js', 'charts.j
   console_rows += console_types[name.split('.')[1]] + '; charset=utf-8", '
   console_rows += 'R"file(' + fs.read('console' / name) + ')file"},\n'
 endforeach
+console_rows += '{"/openapi.json", "application/json", R"file(' + fs.read('openapi.json') + ')file"},\n'
 
 room_sources += files(
   'additions.cc',

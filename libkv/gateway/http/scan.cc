@@ -38,7 +38,7 @@ void append_scanned(Stream& stream, const msg::KeyRecord& found, const KeyspaceN
 }
 
 Task<> respond_with_count(Stream& stream, uint64_t count) {
-  stream.head = {200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}};
+  stream.head = {200, {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
   stream.text.append(std::to_string(count) + "\n");
   return stream.finish();
 }
