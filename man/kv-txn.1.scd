@@ -108,7 +108,7 @@ Each change is made only if its key still has its line's context, or else the ve
 appears after the snapshot stays, so run simultaneous syncs of one prefix under *kv-lock*(1).
 
 If the lines are an export of *kv-scan --snapshot --jsonl*, no key that has changed since the export is deleted or replaced, even if its line
-was removed or rewritten. Keys that were created since then stay if all exported lines are still there, and otherwise make the command exit 5.
+was removed or rewritten. At least one line must keep its field _snapshot_ for that. Keys that were created since then stay if all exported lines are still there, and otherwise make the command exit 5.
 To return to an old export on purpose, or to apply one of another cluster, pass it through *jq -c 'del(.context, .snapshot)'*.
 
 A pipeline that fails midway looks like removed lines, so with *--yes*, let it write a file first.

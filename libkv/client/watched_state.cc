@@ -29,6 +29,10 @@ WatchedState::Difference WatchedState::note(BytesView key, const Record& record)
   const Digest before = std::exchange(entry->second, digest);
   now_.siblings += digest.siblings - before.siblings;
   now_.values += digest.values - before.values;
+  const auto lasting = [](const Digest& each) {
+    return each.expiry == WallTime::max() ? each.siblings : 0;
+  };
+  now_.lasting += lasting(digest) - lasting(before);
   now_.last_write = std::max(now_.last_write, record.newest_timestamp());
   if (digest.siblings == 0 && now_.is_complete) digests_.erase(entry);
   if (is_new && !now_.is_complete) return Difference::values;
@@ -52,7 +56,7 @@ WatchedState::Difference WatchedState::end_listing() {
   is_listing_ = false;
   if (!before_) return Difference::none;
   if (!before_->is_complete || !now_.is_complete || before_->values != now_.values ||
-      now_.last_write >= before_->first_expiry)
+      before_->lasting != now_.lasting || now_.last_write >= before_->first_expiry)
     return Difference::values;
   return before_->siblings != now_.siblings ? Difference::expiry : Difference::none;
 }

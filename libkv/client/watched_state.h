@@ -37,6 +37,7 @@ class WatchedState {
   };
   struct Summary {
     uint64_t siblings = 0, values = 0;  ///< The sums of the digests of all keys.
+    uint64_t lasting = 0;  ///< The part of `siblings` that is of keys without an expiry.
     bool is_complete = true;
     WallTime first_expiry = WallTime::max();  ///< It is set when the state is replaced.
     WallTime last_write{};

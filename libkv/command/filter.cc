@@ -52,6 +52,8 @@ constexpr const char* kPipelineAdvice =
 /// Runs the command with these as stdin and stdout, and signals as a shell would give them.
 Result<pid_t> start(std::span<const char* const> shell, const Filter& filter, int input,
                     int output) {
+  // If the parent had SIGCHLD ignored, the kernel would discard the exit status.
+  std::signal(SIGCHLD, SIG_DFL);
   std::vector<std::string> words(shell.begin(), shell.end());
   words.insert(words.end(), {"-c", filter.command, "sh"});
   words.insert(words.end(), filter.arguments.begin(), filter.arguments.end());
@@ -131,8 +133,6 @@ Status check_wait_status(int status, const std::string& name) {
 }
 
 Result<pid_t> start_in_background(const Filter& filter) {
-  // If the parent had SIGCHLD ignored, the kernel would discard the exit status.
-  std::signal(SIGCHLD, SIG_DFL);
   const Descriptor null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null.valid()) return cannot("/dev/null", errno);
   return start(kPlainShell, filter, null.get(), null.get());

@@ -50,18 +50,27 @@ has_leader_after() {
   read -r name fence < <(leader) && [[ $name ]] && ((fence > $1))
 }
 
-# replace_leader: pauses the leader until another has taken over, and checks that it stays replaced.
+# replace_leader: pauses the leader until another has taken over. It then waits until the former leader's next write
+# has been refused, and the watch in watch.out has shown a later one.
 replace_leader() {
-  local name fence
+  local name fence refusals
   read -r name fence < <(leader)
   signal_group STOP "$name"
   await 120 has_leader_after "$fence"
+  refusals=$(wc -l <"$name.err")
   signal_group CONT "$name"
-  assert_exit 5 kv-txn --jsonl --timeout 60s <<<'{"key":"leader","if_value":'"$fence"',"ttl":"5s"}'
+  await 120 has_more_lines "$name.err" "$refusals"
+  await 120 has_more_lines watch.out "$(wc -l <watch.out)"
+}
+
+has_more_lines() {
+  (($(wc -l <"$1") > $2))
 }
 
 # check_terms FILE: the lines of a watch of `schedule` never go back to an earlier term, and each term has one leader.
 check_terms() {
   jq -r '.value // empty' "$1" |
-    awk '$6 < term || ($6 == term && $3 != name) { print "after term " term " of " name ": " $0; exit 1 } { term = $6; name = $3 }'
+    awk '$6 < term || ($6 == term && $3 != name) { print "after term " term " of " name ": " $0; exit 1 }
+      $6 > term { ++terms }
+      { term = $6; name = $3 } END { if (terms < 2) exit 1 }'
 }

@@ -173,6 +173,10 @@ END
   assert_keys config/a=9 config/b=2 config/c=1 config/d=1
 
   export_config >exported
+  kv-del config/d
+  assert_exit 5 edit 'if .key == "config/d" then {key, value: 7} else . end'
+  kv-put config/d 1
+  export_config >exported
   edit 'select(.key != "config/b") | if .key == "config/c" then .key = "config/e" else . end'
   assert_keys config/a=9 config/d=1 config/e=1
   edit 'del(.context, .snapshot)'
@@ -187,27 +191,31 @@ END
   use_cp
   head -c 500000 /dev/urandom >large
   expiry_of() { kv-get --meta "$1" | jq -r '.expiry // "never"'; }
+  expires_later() { [[ $(expiry_of lock) != never && $(expiry_of lock) > $expiry ]]; }
   renew() { expect "$1" "/v1/$cp/$2" -X POST "${@:3}"; }
   expect 204 "/v1/$cp/lock?ttl=1h" -T large
   local first expiry
   first=$(header etag) expiry=$(expiry_of lock)
   renew 204 'lock?ttl=2h' -H "If-Match: $first"
-  [[ $(expiry_of lock) > $expiry ]]
+  expires_later
   expect 304 "/v1/$cp/lock" -H "If-None-Match: $(header etag)"
   renew 412 'lock?ttl=3h' -H "If-Match: $first"
   cmp body large
   renew 204 'lock?no-expiry' -H "Kv-Context: $(header kv-context)"
   assert_equal "$(expiry_of lock)" never
-  assert_exit 1 db touch lock "$(db touch lock ttl=60000)x" ttl=60000
-  db touch lock "$(db touch lock ttl=60000)" ttl=3600000
-  [[ $(expiry_of lock) > $expiry ]]
+  first=$(db touch lock ttl=60000)
+  db touch lock "$first" ttl=3600000
+  assert_exit 1 db touch lock "$first" ttl=60000
+  assert_message 'conflict: '
+  expires_later
 
   # One of two renewals is not the transaction's primary, so its value passes through an intent.
   kv-put a holder
   printf '%s\n' '{"key":"a","if_value":"holder","ttl":"1h"}' '{"key":"lock","ttl":"5h"}' >lines
   expiry=$(expiry_of lock)
   kv-txn --jsonl <lines
-  [[ $(kv-get a) == holder && $(expiry_of a) != never && $(expiry_of lock) > $expiry ]]
+  [[ $(kv-get a) == holder && $(expiry_of a) != never ]]
+  expires_later
   kv-get lock | cmp - large
   expect 412 "/v1/$cp/?txn" --data-binary "$(sed s/holder/other/ lines)"
 
@@ -238,13 +246,14 @@ END
   mkdir seen
   # shellcheck disable=SC2016 # The recipe expands it.
   start_group render bash render-config app.conf 'cp app.conf "$(mktemp -p seen)"'
+  await 60 eval 'grep -qx "port = 0" seen/*'
   local number file
   for number in {1..30}; do
     write_version "$number"
     bash apply-config config >difference
   done
   assert_equal "$(cut -c 1 difference | xargs)" '+ - ~ - + ~'
-  await 60 grep -qx 'port = 30' app.conf
+  await 60 eval 'grep -qx "port = 30" seen/*'
   stop_groups
   for file in seen/*; do [[ ! -s $file ]] || is_one_version "$file" || fail "$(<"$file")"; done
 }
@@ -256,12 +265,13 @@ END
   start_group one bash register 192.0.2.1:80 1
   start_group two bash register 192.0.2.2:80 2
   await 60 eval '(($(kv-scan --count) == 2))'
-  start_group watch kv-watch web/192.0.2.1:80
-  start_group proxy bash render-proxy backends 'cat backends >>reloads'
-  await 60 eval '(($(grep -c 192.0.2.1 watch.out) >= 3))'
+  start_group watch kv-watch --prefix web/
+  start_group proxy bash render-proxy backends 'xargs <backends >>reloads'
+  await 60 eval '(($(grep -c 192.0.2.1 watch.out) >= 3)) && grep -q 192.0.2.2 reloads'
   signal_group KILL two
-  await 60 eval '(($(grep -c 192.0.2.1 reloads) >= 2))'
-  assert_equal "$(xargs <reloads)" '192.0.2.1:80 = 1 192.0.2.2:80 = 2 192.0.2.1:80 = 1'
+  await 60 eval '[[ $(tail -n 1 reloads) == "192.0.2.1:80 = 1" ]] && grep -q "delete.*192.0.2.2" watch.out'
+  # One key has expired, unless the machine has stalled for the whole ttl. Then it went and came again.
+  (($(wc -l <reloads) <= 2 * $(grep -c delete watch.out)))
   kv-del web/192.0.2.1:80
   await 60 kv-get web/192.0.2.1:80
 }

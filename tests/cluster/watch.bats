@@ -149,7 +149,7 @@ END
   # The watcher learns of this renewal only by listing the keys again.
   kill -STOP "$watcher"
   kv-cluster restart 1
-  kv-update web/1 --no-expiry --timeout 30s
+  kv-update web/1 --ttl 3h --timeout 30s
   kill -CONT "$watcher"
   await 30 eval '(($(grep -c synced events) == 2))'
   kv-put --ttl 1h web/1 first

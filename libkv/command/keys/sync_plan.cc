@@ -85,7 +85,9 @@ Result<SyncPlan> plan_sync(const WantedKeys& wanted, std::span<const msg::KeyRec
       continue;
     if (change.condition == ConditionKind::none) {
       require_unchanged(present_record, &change);
-      changes_unexported = changes_unexported || is_unexported;
+      // A new key may be one of the export that somebody has deleted since.
+      const bool may_revive = stored == nullptr && wanted.removed && wanted.removed->count > 0;
+      changes_unexported = changes_unexported || is_unexported || may_revive;
     }
     if (!deletes && !sets_expiry(change))
       set_expiry_of_edit({}, present_record, Renewal::by_keyspace, &change);
@@ -95,7 +97,7 @@ Result<SyncPlan> plan_sync(const WantedKeys& wanted, std::span<const msg::KeyRec
   if (wanted.removed && changes_unexported && unexported_hashes != wanted.removed->name)
     return fail(
         ErrorKind::conflict,
-        "nothing was stored, because it would delete or replace keys that the export has not "
+        "nothing was stored, because it could undo a change that the export has not "
         "seen: others have changed the prefix since, or the export is of another range or "
         "cluster. Export it again, or delete the field \"snapshot\" from all lines to go ahead");
   return plan;

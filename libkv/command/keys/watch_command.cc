@@ -12,6 +12,7 @@
 #include "libkv/cli/output.h"
 #include "libkv/command/bulk/key_scan.h"
 #include "libkv/command/keys/shown_record.h"
+#include "libkv/command/keys/watch_backlog.h"
 #include "libkv/command/keys/watch_exec.h"
 #include "libkv/command/outcome.h"
 #include "libkv/command/session.h"
@@ -64,34 +65,22 @@ class WatchLoop {
   /// Returns after a failure, or after the first change with --once.
   Status run() {
     while (true) {
-      const bool has_news = !backlog_.empty() || keep(watch_.next(200ms));
-      for (const WatcherActions& actions : std::exchange(backlog_, {})) KV_TRY(report(actions));
-      backlog_bytes_ = 0;
+      if (backlog_.empty()) backlog_.add(watch_.next(200ms));
+      if (backlog_.empty()) end_if_unread();
+      KV_TRY(report(backlog_.take()));
       KV_ASSIGN(const bool is_over,
                 exec_.run_if_due(watch_.is_quiet(), [this] { return keep_watching(); }));
       if (is_over) return {};
-      if (!has_news) end_if_unread();
     }
   }
 
  private:
-  /// Returns false if there is nothing to report.
-  bool keep(WatcherActions actions) {
-    if (actions.events.empty() && !actions.trouble && !actions.failure) return false;
-    for (const WatchEvent& event : actions.events)
-      backlog_bytes_ += sizeof event + event.key.size() + event.record.value_bytes();
-    has_failed_ = actions.failure.has_value();
-    backlog_.push_back(std::move(actions));
-    return true;
-  }
-
   /// The command may read a state that lasts only while it runs. If the watch missed that state,
   /// the return to the earlier value would look like a renewal. Returns false if it has to pause.
   bool keep_watching() {
-    constexpr size_t kBacklogBytesMax = 16U << 20;
     constexpr Duration kMoment = 5ms;
-    const bool can_go_on = !has_failed_ && backlog_bytes_ < kBacklogBytesMax;
-    can_go_on ? void(keep(watch_.next(kMoment))) : std::this_thread::sleep_for(kMoment);
+    const bool can_go_on = backlog_.has_room();
+    can_go_on ? backlog_.add(watch_.next(kMoment)) : std::this_thread::sleep_for(kMoment);
     return can_go_on;
   }
 
@@ -119,9 +108,7 @@ class WatchLoop {
   BlockingWatch watch_;
   Output output_;
   WatchExec exec_;
-  std::vector<WatcherActions> backlog_;  // The lines wait while the command shares stdout.
-  size_t backlog_bytes_ = 0;
-  bool has_failed_ = false;
+  WatchBacklog backlog_;  // The lines wait while the command shares stdout.
 };
 
 }  // namespace

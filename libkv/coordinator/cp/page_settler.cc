@@ -49,6 +49,12 @@ void PageSettler::on_answers(StepAnswers answers, const Moment& /*at*/, StepActi
     if (is_decided(answers[i])) {
       row.record = found_by(answers[i]);
       if (request_.outlined) outline_values(&row.record);
+    } else if (request_.is_agreed && reading_[i] > 0) {
+      // While partitions move, most keys need a get, and a page's time may not suffice for all.
+      page_.records.resize(reading_[i]);
+      page_.more = true;
+      page_.next = scan_start_after(page_.records.back().key.view(), request_.reverse);
+      break;
     } else if (request_.salvage) {
       row.record.intent = {};
       page_.doubtful = std::max(page_.doubtful, 1u);

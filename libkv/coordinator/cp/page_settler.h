@@ -3,7 +3,8 @@
 // get does, which settles the intent, and puts the result in the record's place.
 //
 // If such a read fails, the page fails. A salvage shows the value beneath the intent instead, and
-// marks the page as doubtful.
+// marks the page as doubtful. A page that must be agreed ends before that key, unless it is the
+// first.
 //
 // Pure. Not thread-safe. After `finished`, no call.
 #pragma once

@@ -53,6 +53,16 @@ TEST(WatchedState, AWriteAfterTheExpiryIsNoRenewal) {
   }
 }
 
+TEST(WatchedState, AWriteWithoutAnExpiryIsNoRenewalAcrossAResetEither) {
+  WatchedState state;
+  for (const uint64_t write : {1U, 2U}) {
+    state.begin_listing();
+    state.note("lease", record_with_value("1", write, wall_time_of(10)));
+    state.note("trigger", record_with_value("1", write));
+    EXPECT_EQ(state.end_listing(), write == 1 ? none : values);
+  }
+}
+
 TEST(WatchedState, AListingIsComparedWithTheStateBeforeTheFirstReset) {
   WatchedState state;
   state.note("k", record_with_value("1"));
@@ -67,7 +77,7 @@ TEST(WatchedState, AListingIsComparedWithTheStateBeforeTheFirstReset) {
 
 TEST(WatchedState, AListingTellsRenewalsFromValuesThatWereSwapped) {
   WatchedState state;
-  const auto list = [&state, write = uint64_t{0}](const char* a, const char* b) mutable {
+  auto list = [&state, write = uint64_t{0}](const char* a, const char* b) mutable {
     state.begin_listing();
     state.note("a", record_with_value(a, ++write, wall_time_of(10)));
     state.note("b", record_with_value(b, ++write, wall_time_of(10)));

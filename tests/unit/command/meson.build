@@ -21,6 +21,7 @@ unit_tests += {'command': files(
   'keys/decimal_sum_test.cc',
   'keys/file_tree_test.cc',
   'keys/shown_record_test.cc',
+  'keys/watch_backlog_test.cc',
   'status/cluster_status_test.cc',
   'status/explanation_test.cc',
   'status/gossip_obstacles_test.cc',
