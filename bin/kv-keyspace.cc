@@ -75,8 +75,7 @@ kv::Status check(const Words& words) {
     return usage("--yes works only with alter, empty and drop");
   if ((words.dry_run || words.wait) && action != "alter")
     return usage("--dry-run and --wait work only with alter");
-  if (words.no_sizes && action != "list" && action != "show")
-    return usage("--no-sizes works only with list and show");
+  if (words.no_sizes && action != "list") return usage("--no-sizes works only with list");
   if (words.kind && words.kind != "ap" && words.kind != "cp")
     return usage("--kind " + *words.kind + " is not a kind: use ap or cp");
   return {};
@@ -157,8 +156,10 @@ kv::Result<kv::Report> perform(kv::Session& session, Words& words, const kv::Mes
                                messages);
   }
   KV_ASSIGN(kv::Report all, kv::list_keyspaces(session.client(), session.clock(), timeout));
-  if (!words.no_sizes) kv::add_sizes(session, &all);
-  if (words.action == "list") return all;
+  if (words.action == "list") {
+    if (!words.no_sizes) kv::add_sizes(session, &all);
+    return all;
+  }
   KV_ASSIGN(kv::Report one, kv::keyspace_of(all, *words.name));
   kv::add_what_waits(session, &one);
   return one;
@@ -178,7 +179,6 @@ std::vector<kv::ActionHelp> keyspace_actions() {
     return options;
   };
   const std::string yes = "--yes: do not ask for confirmation; required without a terminal";
-  const std::string no_sizes = "--no-sizes: do not ask the members for keys and sizes";
   return {
       {"create",
        "NAME",
@@ -225,13 +225,13 @@ std::vector<kv::ActionHelp> keyspace_actions() {
        "",
        "Print the settings, keys and size of all keyspaces",
        "A ~ marks an estimate. kv-scan --count counts exactly.",
-       {no_sizes},
+       {"--no-sizes: do not ask the members for keys and sizes"},
        {{"kv-keyspace list --json", "for a script"}}},
       {"show",
        "NAME",
-       "Print the same for one keyspace, and how much of its size limit is used",
+       "Print the settings of one keyspace, and how much of its size limit is used",
        "",
-       {no_sizes},
+       {},
        {{"kv-keyspace show logs", "see how full it is"}}},
   };
 }
@@ -278,7 +278,7 @@ int main(int argc, char** argv) {
                   {"--yes", "", "alter, empty, drop: do not ask for confirmation", &words.yes},
                   {"--dry-run", "", "alter: print the plan, and change nothing", &words.dry_run},
                   {"--wait", "", "alter: return when the whole change is in effect", &words.wait},
-                  {"--no-sizes", "", "list, show: do not ask the members for keys and sizes",
+                  {"--no-sizes", "", "list: do not ask the members for keys and sizes",
                    &words.no_sizes},
                   {"--json", "", "print the keyspace, the list or the plan as JSON", &words.json}},
       .examples = {{"kv-keyspace create carts --n 3 --w 1", "puts wait for one of three replicas"},

@@ -32,7 +32,7 @@ starts with the keyspace *default*.
 	only if a keyspace has it. *show* adds USED for a size limit, and warns on stderr if a member that is down blocks
 	purges.
 
-	KEYS is the number of live keys, and SIZE the bytes of one copy of their keys and values, before compression. The members count
+	*list* adds KEYS, the number of live keys, and SIZE, the bytes of one copy of their keys and values, before compression. The members count
 	them in the background, so they are a few seconds old, or minutes if there are many large keyspaces. A _~_ marks an estimate, as
 	for a keyspace of more than about 16 MiB on a member, or while a member is down. A keyspace that is not counted yet shows _-_.
 	*kv-scan --count* counts exactly.
@@ -205,7 +205,7 @@ The other options are:
 	the command exits 2.
 
 *--no-sizes*
-	With *list* and *show*, leave out KEYS and SIZE. *list* then asks only one coordinator, and its output changes only with the
+	With *list*, leave out KEYS and SIZE. It then asks only one coordinator, and its output changes only with the
 	settings.
 
 *--json*

@@ -33,16 +33,17 @@ load commands
   grep -qE '^carts .* - +-$' out
 }
 
-@test "kv-keyspace list and show have the keys and the size, also while a member is down" {
+@test "kv-keyspace list has the keys and the size, also while a member is down" {
   start_cluster 4 --partitions 8
   kv-keyspace create locks --kind cp
   seq -f 'k%03g	123456' 200 | kv-put --tsv --w all
   sizes() { kv-keyspace "$@" | awk '{ print $1, $(NF - 1), $NF }' | xargs; }
   await 30 eval '[[ $(sizes list) == "NAME KEYS SIZE default 200 2.0KiB locks 0 0B" ]]'
-  assert_equal "$(kv-keyspace show default --json | jq -c '[.keys, .bytes, .is_estimate]')" '[200,2000,false]'
+  assert_equal "$(kv-keyspace list --json | jq -c '.[0] | [.keys, .bytes, .is_estimate]')" '[200,2000,false]'
   kv-cluster kill 4
-  assert_regex "$(sizes show default)" '^NAME KEYS SIZE default ~[12][0-9][0-9] ~'
+  assert_regex "$(sizes list)" '^NAME KEYS SIZE default ~[12][0-9][0-9] ~'
   assert_equal "$(kv-keyspace list --no-sizes --json | jq 'any(has("keys"))')" false
+  assert_equal "$(kv-keyspace show default --json | jq 'has("keys")')" false
   assert_exit 2 kv-keyspace create more --no-sizes
 }
 
