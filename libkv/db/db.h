@@ -156,8 +156,7 @@ class Db {
   /// These write only if the key does not exist, or still has this version. The puts return the new
   /// version. Errors: conflict, if the condition does not hold.
   ///
-  ///   if (const auto mine = db.put_if_absent("job:7", host)) db.remove_if_unchanged("job:7",
-  ///   *mine);
+  ///   const auto mine = db.put_if_absent("job:7", "ann", std::chrono::seconds(10));
   [[nodiscard]] Result<Version> put_if_absent(std::string_view key, std::string_view value,
                                               Ttl ttl = {}) const;
   [[nodiscard]] Result<Version> put_if_unchanged(std::string_view key, const Version& version,
@@ -248,8 +247,7 @@ class Db {
   /// Calls `on_event` with the state of the keys, and then with each change, until it returns false
   /// or a stop is requested. The first event is a reset.
   ///
-  ///   db.watch({.prefix = "web/"}, [&](const kv::Db::Event& event) { return mirror.apply(event);
-  ///   });
+  ///   db.watch({.prefix = "web/"}, [](auto& event) { return print(event.key, event.reason); });
   ///
   /// Once writes to a key stop, the last event about it is its state. States in between may be
   /// skipped, and there is no order between keys (kv-watch(1)). Each watch has its own connections.
