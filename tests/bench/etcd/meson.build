@@ -8,8 +8,10 @@ etcd_interface = custom_target('etcd-interface', input: 'kv.proto',
 # What is generated has warnings.
 etcd_interface_lib = static_library('etcd-interface', etcd_interface, cpp_args: '-w',
   dependencies: dependency('grpc++'))
-executable('etcd_bench', 'etcd_bench.cc', etcd_interface[1], etcd_interface[3],
-  link_with: etcd_interface_lib,
-  dependencies: [libkv_dep, dependency('grpc++').as_system(), dependency('protobuf').as_system()],
-  # Abseil includes <ciso646>, which warns.
-  cpp_args: '-Wno-cpp', override_options: ['unity=off'])
+foreach name : ['etcd_bench', 'coordination_bench']
+  executable(name, name + '.cc', etcd_interface[1], etcd_interface[3],
+    link_with: [etcd_interface_lib, libkv_rooms['db']],
+    dependencies: [libkv_dep, dependency('grpc++').as_system(), dependency('protobuf').as_system()],
+    # Abseil includes <ciso646>, which warns.
+    cpp_args: '-Wno-cpp', override_options: ['unity=off'])
+endforeach
