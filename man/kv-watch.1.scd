@@ -73,7 +73,7 @@ see. It retries them every 30 seconds, which delays changes by up to five second
 
 	A *renewal*, which keeps a key's value and changes only its expiry, is printed but does not run the command. Putting the same
 	value again runs it if neither write has an expiry, or if the key may have expired in between. A value that is replaced and restored before
-	the watch can read it looks like a renewal.
+	the watch can read it looks like a renewal. If an expiry is added or removed during a reset, the command runs.
 
 	Runs never overlap, and changes during one cause another. The command has an empty stdin, and shares stdout and stderr. If it
 	fails, *kv-watch* reports that and continues. If *kv-watch* is killed, the command finishes.

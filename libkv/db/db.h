@@ -156,7 +156,7 @@ class Db {
   /// These write only if the key does not exist, or still has this version. The puts return the new
   /// version. Errors: conflict, if the condition does not hold.
   ///
-  ///   const auto mine = db.put_if_absent("job:7", "ann", std::chrono::seconds(10));
+  ///   auto mine = db.put_if_absent("job:7", "ann", std::chrono::seconds(10));
   [[nodiscard]] Result<Version> put_if_absent(std::string_view key, std::string_view value,
                                               Ttl ttl = {}) const;
   [[nodiscard]] Result<Version> put_if_unchanged(std::string_view key, const Version& version,

@@ -24,7 +24,7 @@ setup_file() {
     cat "$prefix/share/doc/kv/examples/client/main.cc"
     echo 'bool print(std::string_view, std::string_view) { return true; }'
     echo 'void examples(const kv::Db& db) {'
-    sed -n 's|^ *///   db\.|(void)db.|p' "$prefix/include/kv/libkv/db/db.h" | grep .
+    sed -nE 's|^ *///   db\.|(void)db.|p; s|^ *///   ((auto )?mine = )|\1|p' "$prefix/include/kv/libkv/db/db.h" | grep .
     echo '}'
   } >"$BATS_FILE_TMPDIR/example.cc"
   # shellcheck disable=SC2086

@@ -14,7 +14,6 @@ class WatchBacklog {
   /// A renewal replaces its key's last event if that is a renewal, too. So renewals alone never
   /// fill the backlog.
   void add(WatcherActions actions) {
-    if (actions.trouble) all_.trouble = std::move(actions.trouble);
     if (actions.failure) all_.failure = std::move(actions.failure);
     for (WatchEvent& event : actions.events) {
       if (event.kind == WatchEvent::Kind::reset) renewals_.clear();
@@ -30,7 +29,7 @@ class WatchBacklog {
     }
   }
 
-  bool empty() const { return all_.events.empty() && !all_.trouble && !all_.failure; }
+  bool empty() const { return all_.events.empty() && !all_.failure; }
   /// Returns false if the watch has failed, or has to pause. Renewals take at most as much memory
   /// as the watched keys, and do not count.
   bool has_room() const { return !all_.failure && bytes_ < kBytesMax; }
@@ -40,8 +39,8 @@ class WatchBacklog {
   static constexpr size_t kBytesMax = 16U << 20;
 
   WatcherActions all_;
-  std::map<std::string, size_t>
-      renewals_;  // The index of each key's last event, if it is a renewal.
+  // The index of each key's last event, if it is a renewal.
+  std::map<std::string, size_t> renewals_;
   size_t bytes_ = 0;
 };
 

@@ -65,7 +65,7 @@ class WatchLoop {
   /// Returns after a failure, or after the first change with --once.
   Status run() {
     while (true) {
-      if (backlog_.empty()) backlog_.add(watch_.next(200ms));
+      if (backlog_.empty()) poll(200ms);
       if (backlog_.empty()) end_if_unread();
       KV_TRY(report(backlog_.take()));
       KV_ASSIGN(const bool is_over,
@@ -75,12 +75,21 @@ class WatchLoop {
   }
 
  private:
+  void poll(Duration wait) {
+    WatcherActions actions = watch_.next(wait);
+    if (actions.trouble)
+      messages_.say(actions.trouble->empty()
+                        ? "the cluster answers again"
+                        : "warning: changes may be late; still trying: " + *actions.trouble);
+    backlog_.add(std::move(actions));
+  }
+
   /// The command may read a state that lasts only while it runs. If the watch missed that state,
   /// the return to the earlier value would look like a renewal. Returns false if it has to pause.
   bool keep_watching() {
     constexpr Duration kMoment = 5ms;
     const bool can_go_on = backlog_.has_room();
-    can_go_on ? backlog_.add(watch_.next(kMoment)) : std::this_thread::sleep_for(kMoment);
+    can_go_on ? poll(kMoment) : std::this_thread::sleep_for(kMoment);
     return can_go_on;
   }
 
@@ -94,10 +103,6 @@ class WatchLoop {
         break;
     }
     KV_TRY(output_.flush());
-    if (actions.trouble)
-      messages_.say(actions.trouble->empty()
-                        ? "the cluster answers again"
-                        : "warning: changes may be late; still trying: " + *actions.trouble);
     if (actions.failure)
       return fail(error_of_read(actions.failure->first, actions.failure->second));
     return {};

@@ -60,13 +60,14 @@ Status WatchExec::note(const WatchEvent& event, BytesView line) {
 Result<bool> WatchExec::run_if_due(bool is_quiet, const std::function<bool()>& keep_watching) {
   const Instant now = clock_.now();
   if (!due_ || now < retry_at_ || !(options_.once || is_quiet || now >= *due_)) return false;
-  // The command must not take a part of the state for all of it.
-  if (options_.feeds_stdin && !is_synced_) return false;
+  // The command must not take a part of the state for all of it. And a listing that has made the
+  // watch pause would do so in the next run, too, and then begin again.
+  if ((options_.feeds_stdin || has_paused_) && !is_synced_) return false;
   const int input = lines_ ? ::fileno(lines_.get()) : -1;
   if (lines_ && (std::fflush(lines_.get()) != 0 || ::lseek(input, 0, SEEK_SET) != 0))
     return cannot_keep_lines();
-  bool has_watched = true;
-  const auto meanwhile = [&] { has_watched = keep_watching() && has_watched; };
+  has_paused_ = false;
+  const auto meanwhile = [&] { has_paused_ = !keep_watching() || has_paused_; };
   const Status ran =
       options_.command ? run_shell(*options_.command, "the command", input, meanwhile) : Status();
   if (!ran && options_.retry) {
@@ -75,7 +76,7 @@ Result<bool> WatchExec::run_if_due(bool is_quiet, const std::function<bool()>& k
     messages_.say(ran.error().what + "; it runs again in " + format_duration(retry_pause_));
     return false;
   }
-  due_ = has_watched ? std::nullopt : std::optional(clock_.now());
+  due_ = has_paused_ ? std::optional(clock_.now()) : std::nullopt;
   lines_.reset();
   retry_pause_ = {};
   if (!ran && options_.once) return fail(ran.error());

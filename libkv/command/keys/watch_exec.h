@@ -44,6 +44,7 @@ class WatchExec {
   bool has_begun_ = false;  ///< The initial state is complete.
   bool is_synced_ = false;
   bool has_seen_change_ = false;
+  bool has_paused_ = false;  ///< The watch has paused during the last run.
   std::optional<Instant> due_;
   Instant retry_at_{};
   Duration retry_pause_{};

@@ -22,6 +22,7 @@ unit_tests += {'command': files(
   'keys/file_tree_test.cc',
   'keys/shown_record_test.cc',
   'keys/watch_backlog_test.cc',
+  'keys/watch_exec_test.cc',
   'status/cluster_status_test.cc',
   'status/explanation_test.cc',
   'status/gossip_obstacles_test.cc',

@@ -11,6 +11,7 @@ unit_tests += {'coordinator': files(
   'role_check_test.cc',
   'wake_queue_test.cc',
   'watch_desk_test.cc',
+  'cp/page_settler_test.cc',
   'cp/register_machine_test.cc',
   'cp/register_world_test.cc',
   'cp/transaction_pauses_test.cc',
