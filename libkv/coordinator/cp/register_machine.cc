@@ -493,10 +493,17 @@ void RegisterMachine::try_again(const Step& step) {
     has_met_full_disk_ = true;
     if (phase_ == Phase::preparing && !answers_.has_refusal()) refuse_new_locks(step);
   }
+  // Replicas fetch the map of a request before they answer it.
+  const bool has_missed_purge = answers_.purge_epoch() > plan_->epoch();
+  if (has_missed_purge) step.out.replan = answers_.purge_epoch();
+  // A transaction runs at its primary's coordinator, so the leads of its other keys are often old
+  // although nobody competes. A hot key's puts, in contrast, are faster when they are handed on.
+  const auto is_lock = [](const Asked& asked) { return asked.request.verb() == ChangeVerb::lock; };
+  if (is_leading_ && answers_.is_outbid() && !has_missed_purge &&
+      std::ranges::all_of(asked_, is_lock))
+    return begin_round(step);
   phase_ = Phase::pausing;
   step.out.outbid = answers_.is_outbid();
-  // Replicas fetch the map of a request before they answer it.
-  if (answers_.purge_epoch() > plan_->epoch()) step.out.replan = answers_.purge_epoch();
   const auto jitter = random_.below(static_cast<uint64_t>(pause_.count()) + 1);
   due_ = step.now() + pause_ / 2 + Duration(static_cast<int64_t>(jitter));
   pause_ = doubled(pause_, settings_.pause_max);

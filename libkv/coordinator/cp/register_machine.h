@@ -9,7 +9,7 @@
 // - Who has led the last round goes on from its record without preparing, until refused. What is
 //   remembered is no answer by itself: it is accepted again first. Such an accept waits for late
 //   replicas until they are given up (patience.h). If the lead was old, only their refusals can
-//   show that the change was not made.
+//   show that the change was not made. Locks then prepare without a pause.
 // - Other steps wait as long, unless a replica refuses. A new round discards the answers on
 //   their way, so replicas with a backlog would be late for each round, and get ever more work.
 // - What is answered, a condition that was not met too, a majority has accepted first; or holds it

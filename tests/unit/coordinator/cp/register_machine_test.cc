@@ -191,6 +191,18 @@ TEST_F(IntentRoundsTest, ALockIsNoVersionAndMakesOthersWait) {
   EXPECT_FALSE(held_[2].intent);
 }
 
+TEST_F(IntentRoundsTest, ALockThatIsRefusedUnderAnOldLeadPreparesAtOnce) {
+  ASSERT_EQ(run(put(1)), Answer::ok);
+  begin(step(ChangeVerb::lock, 2), machine_->take_lead());
+  ASSERT_EQ(verb(), msg::RegisterVerb::accept);
+  for (const MemberNumber member : msg::Members{1, 2, 3}) refuse(member);
+  EXPECT_FALSE(actions_.outbid);
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+  // A refusal of that round is contention.
+  for (const MemberNumber member : msg::Members{1, 2}) refuse(member);
+  EXPECT_TRUE(actions_.outbid);
+}
+
 TEST_F(IntentRoundsTest, ALockReservesTheValueThatAStaleReplicaLacks) {
   constexpr size_t kValueBytes = 200'000;
   RegisterRequest large = put(1);
