@@ -42,7 +42,8 @@ struct Recount::Counter {
 
 void Recount::look() {
   held_ = core_.partitions.held();
-  on_time();
+  find_uncounted();
+  tick_.notify();
 }
 
 std::optional<Recount::Part> Recount::next_limited() const {
@@ -75,6 +76,7 @@ std::optional<Recount::Part> Recount::next_of(const PartitionKey& partition) con
 void Recount::find_uncounted() {
   RecordTally& tally = core_.partitions.tally;
   uncounted_.reset();
+  seen_invalidations_ = tally.invalidations();
   for (auto partition = held_.begin(); partition != held_.end() && !uncounted_; ++partition) {
     if (tally.is_counted(*partition)) continue;
     uncounted_ = next_of(*partition);
@@ -83,7 +85,7 @@ void Recount::find_uncounted() {
 }
 
 void Recount::on_time() {
-  find_uncounted();
+  if (uncounted_ || seen_invalidations_ != core_.partitions.tally.invalidations()) find_uncounted();
   tick_.notify();
 }
 

@@ -48,6 +48,7 @@ class Recount {
   IntentSearch& intents_;
   std::vector<PartitionKey> held_;
   std::optional<Part> uncounted_ = Part();  // The first one. Without a map, nothing is counted.
+  uint64_t seen_invalidations_ = 0;
   bool hurries_ = false;
   Wakeup<> tick_;
   Task<> task_ = run();

@@ -138,6 +138,7 @@ void RecordTally::dropped(const PartitionKey& partition, const KeyspaceFilter& i
 
 void RecordTally::invalidate(const PartitionKey& partition) {
   cancel_count(partition);
+  ++invalidations_;
   at(partition).is_invalid = true;
   at(partition).counted_alone.clear();
 }

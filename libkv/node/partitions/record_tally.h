@@ -89,6 +89,8 @@ class RecordTally {
   void dropped(const PartitionKey& partition, const KeyspaceFilter& is_dropped);
   /// Notes that the partition has changed in an unknown way, and needs a recount.
   void invalidate(const PartitionKey& partition);
+  /// Counts those calls. Nothing else makes a counted partition uncounted.
+  uint64_t invalidations() const { return invalidations_; }
   void settle(WallTime then);
 
   /// Call this when a walk over the partition, or over one of its keyspaces, takes its snapshot.
@@ -152,6 +154,7 @@ class RecordTally {
   std::map<KeyspaceId, RecordAmount> totals_;
   std::optional<Count> count_;
   int64_t growth_ = 0;
+  uint64_t invalidations_ = 0;
 };
 
 }  // namespace kv

@@ -50,7 +50,7 @@ void Leaves::set_partitions(unsigned partition_bits, const std::vector<Partition
   partition_bits_ = partition_bits;
   std::map<PartitionKey, Partition> kept;
   wanted_.clear();
-  ready_ = 0;
+  ready_ = keys_ = 0;
   for (const PartitionKey& key : partitions) {
     if (auto known = partitions_.extract(key)) {
       kept.insert(std::move(known));
@@ -59,6 +59,7 @@ void Leaves::set_partitions(unsigned partition_bits, const std::vector<Partition
     }
     Partition& partition = kept.at(key);
     if (partition.state == State::ready) ++ready_;
+    if (partition.tree) keys_ += partition.tree->keys();
     const bool needs_walk = partition.state == State::building || partition.checked != nullptr;
     if (needs_walk && !partition.walked) wanted_.push_back(key);
   }
@@ -144,9 +145,17 @@ void Leaves::note_drop(const KeyRange& range) {
 
 void Leaves::add_to_trees(Partition& partition, const Change& change) {
   if (!KV_PLANTED(leaf_row_left_behind)) partition.stale.add(change.leaf);
-  for (auto* tree : {&partition.tree, &partition.fresh}) {
-    if (tree->has_value()) (*tree)->add(change.leaf, change.difference);
-  }
+  if (partition.fresh) partition.fresh->add(change.leaf, change.difference);
+  if (!partition.tree) return;
+  keys_ -= partition.tree->keys();
+  partition.tree->add(change.leaf, change.difference);
+  keys_ += partition.tree->keys();
+}
+
+/// Returns the previous tree.
+std::optional<MerkleTree> Leaves::set_tree(Partition* partition, std::optional<MerkleTree> tree) {
+  keys_ += (tree ? tree->keys() : 0) - (partition->tree ? partition->tree->keys() : 0);
+  return std::exchange(partition->tree, std::move(tree));
 }
 
 Leaves::State Leaves::state(const PartitionKey& partition) const {
@@ -174,7 +183,7 @@ bool Leaves::check(const PartitionKey& partition, Checked done) {
 void Leaves::doubt(const PartitionKey& partition) {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end() || found->second.state == State::unreadable) return;
-  found->second.in_doubt = true;
+  found->second.in_doubt = has_doubts_ = true;
   check_doubted();
 }
 
@@ -186,10 +195,12 @@ bool Leaves::may_be_damaged(const PartitionKey& key) const {
 }
 
 void Leaves::check_doubted() {
+  if (!std::exchange(has_doubts_, false)) return;
   for (auto& [key, partition] : partitions_) {
     if (!partition.in_doubt) continue;
     const bool begun = check(key, [](const Result<std::vector<uint32_t>>&) {});
     partition.in_doubt = !begun;
+    has_doubts_ |= !begun;
   }
 }
 
@@ -215,14 +226,6 @@ size_t Leaves::unreadable() const {
   return static_cast<size_t>(
       std::count_if(partitions_.begin(), partitions_.end(),
                     [](const auto& entry) { return entry.second.state == State::unreadable; }));
-}
-
-uint64_t Leaves::keys() const {
-  uint64_t keys = 0;
-  for (const auto& [key, partition] : partitions_) {
-    if (partition.tree) keys += partition.tree->keys();
-  }
-  return keys;
 }
 
 size_t Leaves::stored() const {
@@ -412,7 +415,7 @@ Task<> Leaves::read_data(PartitionKey key, std::optional<MerkleTree> rows) {
   }
   // The rows of a tree that was there are what it was, but for those known to be stale.
   const bool was_ready = partition->tree.has_value();
-  if (was_ready) rows = std::move(partition->tree);
+  if (was_ready) rows = set_tree(partition, std::nullopt);
   became_ready(partition, scanned.tree);
   const MerkleTree& now = *partition->tree;
   std::vector<uint32_t> wrong;
@@ -429,15 +432,14 @@ void Leaves::became_ready(Partition* partition, const MerkleTree& scanned) {
   partition->fresh->add(scanned);
   if (partition->state != State::ready) ++ready_;
   partition->state = State::ready;
-  partition->tree = std::move(partition->fresh);
-  partition->fresh.reset();
+  set_tree(partition, std::exchange(partition->fresh, std::nullopt));
 }
 
 void Leaves::became_unreadable(const PartitionKey& key, Partition* partition, const Error& error) {
   if (partition->state == State::ready) --ready_;
   partition->state = State::unreadable;
   partition->in_doubt = false;
-  partition->tree.reset();
+  set_tree(partition, std::nullopt);
   partition->fresh.reset();
   partition->is_stored = false;
   strike_marks(key, partition);  // The next start is to meet it, too.

@@ -118,7 +118,7 @@ class Leaves {
   size_t walks() const { return wanted_.size() + walker_.size(); }
   size_t ready() const { return ready_; }
   /// Of all ready partitions.
-  uint64_t keys() const;
+  uint64_t keys() const { return keys_; }
   size_t stored() const;  ///< Those whose leaves are on the disk, or on their way there.
 
  private:
@@ -154,7 +154,8 @@ class Leaves {
   struct UnflushedReader;
   struct DataReader;
   Partition* find(const PartitionKey& key) const;
-  static void add_to_trees(Partition& partition, const Change& change);
+  void add_to_trees(Partition& partition, const Change& change);
+  std::optional<MerkleTree> set_tree(Partition* partition, std::optional<MerkleTree> tree);
   void begin_reading();
   void begin_next();
   Task<> walk_wanted();
@@ -184,7 +185,9 @@ class Leaves {
   std::map<PartitionKey, std::unordered_set<Token>> ingests_;
   uint64_t walks_ = 0;
   size_t ready_ = 0;
-  TaskGroup walker_;  // It has at most one task.
+  uint64_t keys_ = 0;
+  bool has_doubts_ = false;  // If not, no partition is in doubt.
+  TaskGroup walker_;         // It has at most one task.
 };
 
 /// Which leaf of its partition a key falls in.
