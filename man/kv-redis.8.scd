@@ -111,7 +111,8 @@ another database, and the commands on whole databases are not allowed in a MULTI
 
 # SCANS
 
-SCAN examines at least 100 keys for a page. A pattern that begins with literal text reads only the keys with that prefix. A
+As in Redis, SCAN and KEYS list keys in no particular order, and COUNT is a hint. A page of SCAN can have a few hundred keys, or
+none. A pattern that begins with literal text reads only the keys with that prefix. A
 cursor is valid only at the gateway that returned it, which keeps the newest 16 MiB of them. KEYS, DBSIZE, FLUSHDB and FLUSHALL
 go through the keys page by page, so they are slow and not atomic.
 

@@ -15,6 +15,18 @@ load redis_gateway
   seq -f $'SET key:%g value\r' 5000 | cli --pipe | grep -q 'errors: 0, replies: 5000'
   cli --scan --pattern 'key:*' | sort | diff - <(seq -f 'key:%g' 5000 | sort)
   assert_equal "$(cli dbsize)" 5002
+  cli keys 'key:*' | sort | diff - <(seq -f 'key:%g' 5000 | sort)
+  # Each cursor is valid both in a script and outside.
+  local cursor=0 turn=0 through=()
+  while :; do
+    through=(scan)
+    ((turn++ % 4 < 3)) || through=(eval "return redis.call('scan', ARGV[1])" 0)
+    cli "${through[@]}" "$cursor" >page
+    cursor=$(head -n 1 page)
+    grep ^key: page >>listed || true
+    [[ $cursor != 0 ]] || break
+  done
+  sort -u listed | diff - <(seq -f 'key:%g' 5000 | sort)
   cli scan 12345 | grep -q 'LIMIT invalid cursor'
   cli set brief value px 200
   await 60 eval '[[ $(cli exists brief) == 0 ]]'

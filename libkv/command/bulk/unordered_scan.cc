@@ -10,7 +10,6 @@ namespace kv {
 namespace {
 
 constexpr size_t kSpansAtOnce = 4;
-constexpr uint32_t kSpanPartitionsMax = 256;
 constexpr uint64_t kSpanRecords = limits::scan_page_records_max / 2;
 
 }  // namespace
@@ -51,16 +50,9 @@ Status UnorderedScan::find_partitions() {
   return {};
 }
 
-uint32_t UnorderedScan::span_width() const {
-  const uint64_t fitting = kSpanRecords * partitions_read_ / std::max<uint64_t>(records_read_, 1);
-  // A few empty partitions say little about the rest.
-  const uint64_t trusted = std::min<uint64_t>(4 * partitions_read_, kSpanPartitionsMax);
-  return static_cast<uint32_t>(std::max<uint64_t>(std::min(fitting, trusted), 1));
-}
-
 void UnorderedScan::open_spans() {
   while (spans_.size() < kSpansAtOnce && next_partition_ < end_partition_) {
-    const uint32_t end = std::min(next_partition_ + span_width(), end_partition_);
+    const uint32_t end = std::min(next_partition_ + widths_.next(kSpanRecords), end_partition_);
     ScanCursor cursor = whole_.within({std::exchange(next_partition_, end), end});
     PendingPage page(session_, cursor.request());
     spans_.push_back({std::move(cursor), std::move(page)});
@@ -85,8 +77,7 @@ Result<std::vector<msg::KeyRecord>> UnorderedScan::next() {
     if (page.records.size() > left_) page.records.resize(left_);
     left_ -= page.records.size();
     if (span.cursor.is_over()) {
-      partitions_read_ += span.cursor.request().span.size();
-      records_read_ += span.records;
+      widths_.note_read(span.cursor.request().span.size(), span.records);
     } else if (left_ > 0) {
       span.page = PendingPage(session_, span.cursor.request());
       spans_.push_back(std::move(span));

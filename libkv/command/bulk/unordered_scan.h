@@ -1,8 +1,7 @@
 // Reads a range of keys partition by partition, for readers that need no order. An ordered page
 // seeks in every partition; this seeks in each about once.
 //
-// It asks for spans of neighbouring partitions, several at a time. A span is made as wide as fills
-// about one page, judging by the partitions that were read so far.
+// It asks for spans of neighbouring partitions, several at a time.
 //
 // Not thread-safe.
 #pragma once
@@ -14,6 +13,7 @@
 #include <string_view>
 
 #include "libkv/command/bulk/key_scan.h"
+#include "libkv/frontend/span_widths.h"
 
 namespace kv {
 
@@ -42,7 +42,6 @@ class UnorderedScan final : public RecordPages {
   };
   Status find_partitions();
   void open_spans();
-  uint32_t span_width() const;
 
   Session& session_;
   ScanCursor whole_;  // Each span's cursor begins as a copy of it.
@@ -51,7 +50,8 @@ class UnorderedScan final : public RecordPages {
   bool has_begun_ = false;
   uint32_t next_partition_ = 0, end_partition_ = 0;
   std::deque<Span> spans_;
-  uint64_t partitions_read_ = 0, records_read_ = 0, doubtful_ = 0;
+  SpanWidths widths_;
+  uint64_t doubtful_ = 0;
 };
 
 }  // namespace kv

@@ -14,4 +14,5 @@ unit_tests += {'gateway': files(
   'redis/parted_read_test.cc',
   'redis/request_parser_test.cc',
   'redis/script_times_test.cc',
+  'redis/walk_position_test.cc',
 )}

@@ -11,6 +11,7 @@ namespace kv::redis {
 namespace {
 
 constexpr size_t kListingsMax = 1024;
+constexpr int64_t kScanPageKeysMin = 100;  // COUNT is only a hint.
 
 }  // namespace
 
@@ -65,14 +66,15 @@ std::optional<std::string> KeyListings::fill_page(const Listing& listing, const 
 std::optional<Reply> KeyListings::run(const Arguments& arguments, const Writes& writes) {
   const bool lists_all = is_word(arguments[0], "keys");
   ScanOptions options;
-  std::string from;
+  WalkPosition position;
   if (lists_all) {
     if (arguments[1].size() > Pattern::kBytesMax) return pattern_too_long_error();
     options.pattern = arguments[1];
-    from = literal_prefix(options.pattern);
-  } else if (auto error = cursors_.parse(keyspace_, arguments, &options, &from)) {
+  } else if (auto error = cursors_.parse(keyspace_, arguments, &options, &position)) {
     return error;
   }
+  // A cursor from outside a script may repeat keys from here on, which SCAN allows.
+  const std::string from = std::max(literal_prefix(options.pattern), position.floor());
   Listing* listing = listing_at(options, from);
   if (listing == nullptr)
     return limit_error(Limit::request,
@@ -87,7 +89,8 @@ std::optional<Reply> KeyListings::run(const Arguments& arguments, const Writes& 
   Reply page = Reply::array();
   const auto end = fill_page(*listing, from, lists_all ? SIZE_MAX : count, writes, &page);
   if (lists_all) return page;
-  Reply reply = Reply::array({Reply::bulk(end ? cursors_.make(keyspace_, *end) : "0")});
+  Reply reply =
+      Reply::array({Reply::bulk(end ? cursors_.make(keyspace_, WalkPosition(*end)) : "0")});
   reply.items.push_back(std::move(page));
   return reply;
 }

@@ -57,6 +57,8 @@ struct KeyOperation {
   bool is_batch = false;  ///< None of those commands writes more than one key (msg::ClientTxn).
   /// It is a lone script in a cache. If it needs too many keys, its unread deletes may go first.
   bool may_delete_in_parts = false;
+  /// It is a lone DEL whose count nobody uses, so the value need not be read first.
+  bool deletes_unread = false;
 
   bool may_write() const { return std::ranges::any_of(steps, &KeyStep::may_write); }
   /// A script may use keys that it does not declare.

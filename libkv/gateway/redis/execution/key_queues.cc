@@ -27,7 +27,8 @@ bool begins_by_overwriting(const KeyOperation& operation, const KeyState& absent
 /// Returns true if it may write a value that it must read first. Only such an operation takes over
 /// the place of a failed one in the line for memory.
 bool may_rewrite(const KeyOperation& operation, const KeyState& absent) {
-  return operation.may_write() && !begins_by_overwriting(operation, absent);
+  return operation.may_write() && !operation.deletes_unread &&
+         !begins_by_overwriting(operation, absent);
 }
 
 }  // namespace
@@ -240,8 +241,15 @@ void KeyQueues::on_deadline(Queue& queue, Instant now) {
 void KeyQueues::begin(Queue& queue) {
   tasks_.start(queue.task);
   queue.streak.begin_try(link_.now());
-  if (KeyState state = empty_state(queue.keyspace());
-      begins_by_overwriting(queue.waiting.front().operation, state)) {
+  KeyState state = empty_state(queue.keyspace());
+  if (queue.waiting.front().operation.deletes_unread) {
+    // The key is assumed to exist. The delete runs alone, because the version stays as it is if
+    // the key was missing.
+    state.value.emplace<std::string>();
+    run_batch(queue, 1, std::nullopt, state);
+    return put(queue, std::move(state), std::nullopt, true);
+  }
+  if (begins_by_overwriting(queue.waiting.front().operation, state)) {
     run_batch(queue, queue.waiting.size(), std::nullopt, state);
     const KeyOutcome& first = queue.waiting.front().outcome;
     // It has no replies if it has failed, or has become a transaction.

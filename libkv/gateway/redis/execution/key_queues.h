@@ -6,6 +6,7 @@
 //    └────────────────────────────── conflict ───────────────┘
 //
 // - Outside a cache, a batch that begins by overwriting the key needs no get and no condition.
+//   Neither does a delete of FLUSHDB.
 // - A put that may have been stored is reported as that, and never made again.
 // - A gateway that keeps writing a key pauses now and then, so that other gateways get their turn.
 //

@@ -8,73 +8,84 @@ namespace kv::redis {
 
 namespace {
 
-using OnPage = std::function<void(const msg::ScanDone&)>;
+/// It gets the position of the next page, unless this one is the last.
+using OnPage = std::function<void(const msg::ScanDone&, const std::optional<WalkPosition>&)>;
 
-void read_page(const Walk& walk, msg::ClientScan request, OnPage on_page) {
-  walk.shared.link.send(std::move(request), [respond = walk.respond, on_page = std::move(on_page)](
-                                                const ClientReply& reply) {
-    const auto& page = std::get<msg::ScanDone>(reply);
-    if (page.answer != Answer::ok) return respond(cluster_error(page.answer, page.detail));
-    on_page(page);
-  });
+void read_page(const Walk& walk, const msg::ClientScan& whole, const WalkPosition& position,
+               OnPage on_page) {
+  const auto take = [position, records_max = whole.records_max,
+                     on_page = std::move(on_page)](const msg::ScanDone& page) {
+    WalkPosition next = position;
+    on_page(page, next.advance(page, records_max) ? std::optional(next) : std::nullopt);
+  };
+  msg::ClientScan request = position.next_page(whole);
+  // A client may change the pattern of its SCAN from page to page.
+  if (!request.to.empty() && request.from >= request.to) return take({});
+  walk.shared.link.send(
+      std::move(request), [respond = walk.respond, take](const ClientReply& reply) {
+        const auto& page = std::get<msg::ScanDone>(reply);
+        page.answer == Answer::ok ? take(page) : respond(cluster_error(page.answer, page.detail));
+      });
 }
 
 /// `take` returns the walk's reply once it has one. It must have one after the last page.
-void read_pages(const Walk& walk, const msg::ClientScan& request,
-                const std::function<std::optional<Reply>(const msg::ScanDone&)>& take) {
-  read_page(walk, request, [=](const msg::ScanDone& page) {
-    if (std::optional<Reply> reply = take(page)) return walk.respond(std::move(*reply));
-    msg::ClientScan next = request;
-    next.from = page.next;
-    if (!walk.asker.expired()) read_pages(walk, next, take);
-  });
+void read_pages(
+    const Walk& walk, const msg::ClientScan& whole, const WalkPosition& position,
+    const std::function<std::optional<Reply>(const msg::ScanDone&, bool is_last)>& take) {
+  read_page(walk, whole, position,
+            [=](const msg::ScanDone& page, const std::optional<WalkPosition>& next) {
+              if (std::optional<Reply> reply = take(page, !next))
+                return walk.respond(std::move(*reply));
+              if (next && !walk.asker.expired()) read_pages(walk, whole, *next, take);
+            });
 }
 
-void delete_from(Walk walk, const std::string& from, std::vector<std::string> others) {
-  msg::ClientScan request = scan_request(walk.keyspace, {});
-  request.from = from;
-  read_page(walk, request, [walk, others = std::move(others)](const msg::ScanDone& page) {
-    const auto go_on = [walk, others, more = page.more,
-                        next = page.next](const std::optional<Reply>& failure) {
+/// Deletes the keys of the last range from `position` on, and then those of the other ranges.
+void delete_ranges(const Walk& walk, const std::vector<msg::ClientScan>& ranges,
+                   const WalkPosition& position) {
+  const auto on_page = [walk, ranges](const msg::ScanDone& page,
+                                      const std::optional<WalkPosition>& next) {
+    const auto go_on = [walk, ranges, next](const std::optional<Reply>& failure) {
       if (failure)
         return walk.respond(unknown_error("only some keys were deleted: " + failure->text));
-      if (more) return delete_from(walk, next, others);
-      if (others.empty()) return walk.respond(Reply::ok());
-      Walk further = walk;
-      further.keyspace = others.back();
-      delete_from(further, "", {others.begin(), others.end() - 1});
+      if (next) return delete_ranges(walk, ranges, *next);
+      if (ranges.size() == 1) return walk.respond(Reply::ok());
+      delete_ranges(walk, {ranges.begin(), ranges.end() - 1}, {});
     };
     const auto make = [records = page.records](size_t index) {
       const std::string key(records[index].key.view());
-      return std::pair(key, KeyOperation{.steps = {{find_key_command("del"), {"del", key}}}});
+      return std::pair(key, KeyOperation{.steps = {{find_key_command("del"), {"del", key}}},
+                                         .deletes_unread = true});
     };
-    walk.shared.queues.add_bulk(walk.keyspace, {page.records.size(), make, {}, go_on});
-  });
+    walk.shared.queues.add_bulk(ranges.back().keyspace, {page.records.size(), make, {}, go_on});
+  };
+  read_page(walk, ranges.back(), position, on_page);
 }
 
 }  // namespace
 
 void scan_page(const Walk& walk, const Arguments& arguments) {
   ScanOptions options;
-  std::string from;
-  if (auto error = walk.shared.queues.cursors().parse(walk.keyspace, arguments, &options, &from))
+  WalkPosition position;
+  ScanCursors& cursors = walk.shared.queues.cursors();
+  if (auto error = cursors.parse(walk.keyspace, arguments, &options, &position))
     return walk.respond(*error);
-  msg::ClientScan request = scan_request(walk.keyspace, options);
-  request.from = std::move(from);
-  if (!request.to.empty() && request.from >= request.to)
-    return walk.respond(Reply::array({Reply::bulk("0"), Reply::array()}));
-  request.records_max = static_cast<uint32_t>(
-      std::clamp<int64_t>(options.count.value_or(0), kScanPageKeysMin, request.records_max));
-  read_page(walk, std::move(request), [walk, options](const msg::ScanDone& page) {
-    const std::string cursor =
-        page.more ? walk.shared.queues.cursors().make(walk.keyspace, page.next) : "0";
-    Reply reply = Reply::array({Reply::bulk(cursor), Reply::array()});
-    const Pattern pattern(options.pattern);
-    for (const msg::KeyRecord& found : page.records)
-      if (is_wanted(found, pattern, options))
-        reply.items[1].items.push_back(Reply::bulk(found.key.view()));
-    walk.respond(std::move(reply));
-  });
+  // COUNT is only a hint, and smaller pages cost about the same. A span fills half of its page.
+  constexpr int64_t kCountMin = 250;
+  msg::ClientScan whole = scan_request(walk.keyspace, options);
+  whole.records_max = static_cast<uint32_t>(
+      2 * std::clamp<int64_t>(options.count.value_or(0), kCountMin, whole.records_max / 2));
+  read_page(walk, whole, position,
+            [walk, options, &cursors](const msg::ScanDone& page,
+                                      const std::optional<WalkPosition>& next) {
+              const std::string cursor = next ? cursors.make(walk.keyspace, *next) : "0";
+              Reply reply = Reply::array({Reply::bulk(cursor), Reply::array()});
+              const Pattern pattern(options.pattern);
+              for (const msg::KeyRecord& found : page.records)
+                if (is_wanted(found, pattern, options))
+                  reply.items[1].items.push_back(Reply::bulk(found.key.view()));
+              walk.respond(std::move(reply));
+            });
 }
 
 void list_keys(const Walk& walk, const std::string& pattern) {
@@ -82,27 +93,35 @@ void list_keys(const Walk& walk, const std::string& pattern) {
   const Pattern compiled(pattern);
   const auto keys = std::make_shared<Reply>(Reply::array());
   const auto bytes = std::make_shared<size_t>(0);
-  read_pages(walk, scan_request(walk.keyspace, {pattern}),
-             [=](const msg::ScanDone& page) -> std::optional<Reply> {
+  read_pages(walk, scan_request(walk.keyspace, {pattern}), {},
+             [=](const msg::ScanDone& page, bool is_last) -> std::optional<Reply> {
                for (const msg::KeyRecord& found : page.records)
                  if (is_wanted(found, compiled, {}))
                    *bytes += keys->items.emplace_back(Reply::bulk(found.key.view())).bytes();
                if (*bytes > kReplyBytesMax)
                  return limit_error(Limit::reply, "too many keys match: use SCAN");
-               return page.more ? std::nullopt : std::optional(std::move(*keys));
+               return is_last ? std::optional(std::move(*keys)) : std::nullopt;
              });
 }
 
 void count_keys(const Walk& walk) {
   const auto count = std::make_shared<size_t>(0);
-  read_pages(walk, scan_request(walk.keyspace, {}), [count](const msg::ScanDone& page) {
-    *count += page.records.size() - std::ranges::count_if(page.records, is_hidden);
-    return page.more ? std::nullopt : std::optional(Reply::count(*count));
-  });
+  read_pages(walk, scan_request(walk.keyspace, {}), {},
+             [count](const msg::ScanDone& page, bool is_last) {
+               *count += page.records.size() - std::ranges::count_if(page.records, is_hidden);
+               return is_last ? std::optional(Reply::count(*count)) : std::nullopt;
+             });
 }
 
 void delete_all_keys(const Walk& walk, std::vector<std::string> others) {
-  delete_from(walk, "", std::move(others));
+  others.push_back(walk.keyspace);
+  std::vector<msg::ClientScan> ranges;
+  for (const std::string& keyspace : others) {
+    // The lists of unfinished cache flushes go last, so that those can end if this fails.
+    ranges.emplace_back(scan_request(keyspace, {})).from = kFlushKeyPrefix;
+    ranges.emplace_back(scan_request(keyspace, {})).to = kFlushKeyPrefix;
+  }
+  delete_ranges(walk, ranges, {});
 }
 
 }  // namespace kv::redis

@@ -99,6 +99,34 @@ TEST_F(KeyQueuesTest, OverwritesBeforeADeleteStillShareAPut) {
   EXPECT_EQ(queues_.counters().puts, 1U);
 }
 
+TEST_F(KeyQueuesTest, TheDeleteOfAFlushReadsNothingAndRunsAlone) {
+  const auto done = [](const KeyOutcome& outcome) { EXPECT_FALSE(outcome.failure); };
+  queues_.add(
+      "redis", "k",
+      {.steps = {{find_key_command("del"), {"del", "k"}}}, .done = done, .deletes_unread = true});
+  add({"set", "k", "v"});
+  const auto put = std::get<msg::ClientPut>(next_request());
+  EXPECT_TRUE(put.tombstone);
+  EXPECT_EQ(put.condition, ConditionKind::none);
+  finish();
+  EXPECT_EQ(cluster_.value, "v");
+  EXPECT_EQ(queues_.counters().gets, 0U);
+}
+
+TEST_F(KeyQueuesTest, TheDeleteOfAFlushIsNotRepeatedAfterAnUnknownResult) {
+  bool has_failed = false;
+  const auto done = [&](const KeyOutcome& outcome) { has_failed = outcome.failure.has_value(); };
+  queues_.add(
+      "redis", "k",
+      {.steps = {{find_key_command("del"), {"del", "k"}}}, .done = done, .deletes_unread = true});
+  next_request();
+  msg::PutDone unknown;
+  unknown.answer = Answer::unknown;
+  cluster_.deliver(unknown);
+  EXPECT_TRUE(has_failed);
+  EXPECT_TRUE(queues_.is_idle());
+}
+
 TEST_F(KeyQueuesTest, AConflictRunsTheBatchAgain) {
   add({"incr", "k"});
   step();
