@@ -51,6 +51,8 @@ node_has_map() {
 # assert_waits_for_member_3 COMMAND…: it changes the map, which member 3 gets later than the others.
 assert_waits_for_member_3() {
   local epoch command
+  # A change of the quorums takes further maps by itself.
+  kv-wait --settled --timeout 60s
   epoch=$(($(kv-ring --json | jq .epoch) + 1))
   kv-cluster pause 3 kv-gossip
   { "$@" --timeout 60s && node_has_map 3 "$epoch"; } 3>&- &
