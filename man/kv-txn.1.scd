@@ -79,13 +79,15 @@ unless its last input fails, so use *jq -s*.
 
 ## Expiry
 
-A line with neither _value_ nor _ttl_ changes no expiry. A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
-edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live can extend its _expiry_. To give such a line an exact
+A line with neither _value_ nor _ttl_ changes no expiry, so one with an _expiry_ but no _context_ is refused, unless it is a delete with _"never"_.
+A line with a _source_ and no _timestamp_, as *kv-get* prints it without *--meta*, is an
+edit. Its value expires as one that a filter has changed (*FILTERS*), so the keyspace's time to live can extend its _expiry_. If that has passed,
+an edit without a _context_ is refused. To give such a line an exact
 time, set its _expiry_ to a time or to _"never"_, and delete its _source_. The value of any other line gets the first of these that is given:
 
 . No expiry, with *--no-expiry*.
 . The line's _ttl_.
-. The time in the line's _expiry_.
+. The time in the line's _expiry_. If that has passed, the line is refused.
 . *--ttl*.
 . No expiry, if the line's _expiry_ is _"never"_.
 . The keyspace's time to live.

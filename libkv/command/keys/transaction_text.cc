@@ -115,8 +115,9 @@ Status take_line_change(ObjectMembers& members, msg::TxnKey* key) {
     return {};
   }
   // A line that was read has its expiry, also after it was turned into a delete or a condition.
-  if (!value &&
-      (ttl || (expiry && expiry != kNeverText && key->condition != ConditionKind::version)))
+  const bool asks_for_expiry =
+      expiry && key->condition != ConditionKind::version && !(deletes && expiry == kNeverText);
+  if (!value && (ttl || asks_for_expiry))
     return fail(ErrorKind::invalid, deletes
                                         ? "a delete takes no ttl or expiry"
                                         : "an expiry needs a value: to renew a key, give a ttl");
@@ -194,15 +195,26 @@ Status for_each_transaction_line(ByteSource& source, size_t bytes_max, const Exp
 
 }  // namespace
 
-Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
-                                                        const ExpiryOptions& expiry) {
+Result<std::vector<msg::TxnKey>> read_transaction_lines(
+    ByteSource& source, const ExpiryOptions& expiry,
+    const std::function<WallTime()>& cluster_time) {
   std::vector<msg::TxnKey> keys;
   SnapshotTally snapshots;
+  std::optional<WallTime> now;
   KV_TRY(for_each_transaction_line(
       source, kTransactionTextMax, expiry, [&](TransactionLine line) -> Status {
         if (keys.size() == limits::transaction_keys_max)
           return fail(ErrorKind::invalid, "the transaction is over the limit of " +
                                               std::to_string(keys.size()) + " keys");
+        // An edit that was overtaken by its key's expiry fails by its context, and can be retried.
+        const WallTime ends = line.key.condition == ConditionKind::version
+                                  ? line.key.expires_at
+                                  : std::max(line.key.expires_at, line.key.earlier_expiry);
+        if (ends != WallTime() && !now) now = cluster_time();
+        if (ends != WallTime() && ends <= now)
+          return fail(ErrorKind::invalid,
+                      "its expiry has passed, so storing it would delete the key: remove the "
+                      "expiry, or use \"delete\":true");
         keys.push_back(std::move(line.key));
         return line.snapshot ? snapshots.add(*line.snapshot) : Status();
       }));

@@ -2,6 +2,7 @@
 // filter of `kv-txn --with` changes. kv-txn(1) describes both. Pure.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,9 +24,10 @@ inline constexpr size_t kWantedBytesMax = size_t{1} << 30;
 
 /// Reads one key from each line. `expiry` is for the values that have none of their own. An unknown
 /// member is an error, because it may be a misspelt condition, and so is a part of a snapshot
-/// (snapshot_lines.h). Errors: invalid, with the line if one is at fault; io.
-Result<std::vector<msg::TxnKey>> read_transaction_lines(ByteSource& source,
-                                                        const ExpiryOptions& expiry);
+/// (snapshot_lines.h). So is an expiry that has passed by `cluster_time`, which is called only for
+/// a line that has one. Errors: invalid, with the line if one is at fault; io.
+Result<std::vector<msg::TxnKey>> read_transaction_lines(
+    ByteSource& source, const ExpiryOptions& expiry, const std::function<WallTime()>& cluster_time);
 
 /// The lines of kv-txn --sync.
 struct WantedKeys {

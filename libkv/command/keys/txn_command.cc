@@ -16,7 +16,8 @@ namespace {
 Result<std::string> transact_by_lines(Session& session, const TxnOptions& options) {
   DescriptorSource source(0, "stdin");
   auto txn = session.request<msg::ClientTxn>();
-  KV_ASSIGN(txn.keys, read_transaction_lines(source, options.expiry));
+  KV_ASSIGN(txn.keys, read_transaction_lines(source, options.expiry,
+                                             [&session] { return session.cluster_time(); }));
   const std::vector<size_t> reads = read_keys_of(txn);
   KV_ASSIGN(const msg::PutDone done, transact(session, std::move(txn)));
   return transaction_result_lines(done, reads, session.origin());

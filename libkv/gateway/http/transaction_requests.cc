@@ -15,7 +15,7 @@ namespace {
 /// this.
 constexpr size_t kTransactionBodyMax = limits::transaction_bytes_max * 3 / 2;
 
-Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request) {
+Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request, WallTime now) {
   KV_TRY(check_write_headers(request));
   if (is_conditional(request))
     return fail(ErrorKind::invalid,
@@ -24,7 +24,7 @@ Result<msg::ClientTxn> transaction_for(const Route& route, HttpRequest& request)
   msg::ClientTxn txn;
   txn.keyspace = route.keyspace;
   StringSource body(std::exchange(request.body, {}));
-  KV_ASSIGN(txn.keys, read_transaction_lines(body, route.lifetime));
+  KV_ASSIGN(txn.keys, read_transaction_lines(body, route.lifetime, [now] { return now; }));
   KV_TRY(check_transaction(txn, limits::value_bytes_max_ceiling));
   return txn;
 }
@@ -52,7 +52,7 @@ void begin_transaction(const Route& route, const std::shared_ptr<HttpExchange>& 
   if (!link.has_room_for(bytes))
     return exchange->respond(
         busy_response("the values that are being written are over http.memory; retry"));
-  Result<msg::ClientTxn> txn = transaction_for(route, exchange->request);
+  Result<msg::ClientTxn> txn = transaction_for(route, exchange->request, link.wall());
   if (!txn) return exchange->respond(error_response(txn.error()));
   auto respond = [&link, &streams, exchange, keyspace = route.keyspace,
                   reads = read_keys_of(*txn)](const ClientReply& reply) {
