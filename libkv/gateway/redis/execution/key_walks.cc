@@ -42,15 +42,15 @@ void read_pages(
 
 /// Deletes the keys of the last range from `position` on, and then those of the other ranges.
 void delete_ranges(const Walk& walk, const std::vector<msg::ClientScan>& ranges,
-                   const WalkPosition& position) {
-  const auto on_page = [walk, ranges](const msg::ScanDone& page,
-                                      const std::optional<WalkPosition>& next) {
-    const auto go_on = [walk, ranges, next](const std::optional<Reply>& failure) {
-      if (failure)
-        return walk.respond(unknown_error("only some keys were deleted: " + failure->text));
-      if (next) return delete_ranges(walk, ranges, *next);
+                   const WalkPosition& position, const std::shared_ptr<bool>& has_deleted) {
+  const auto on_page = [walk, ranges, has_deleted](const msg::ScanDone& page,
+                                                   const std::optional<WalkPosition>& next) {
+    *has_deleted |= !page.records.empty();
+    const auto go_on = [walk, ranges, next, has_deleted](const std::optional<Reply>& failure) {
+      if (failure) return walk.respond(*failure);
+      if (next) return delete_ranges(walk, ranges, *next, has_deleted);
       if (ranges.size() == 1) return walk.respond(Reply::ok());
-      delete_ranges(walk, {ranges.begin(), ranges.end() - 1}, {});
+      delete_ranges(walk, {ranges.begin(), ranges.end() - 1}, {}, has_deleted);
     };
     const auto make = [records = page.records](size_t index) {
       const std::string key(records[index].key.view());
@@ -121,7 +121,14 @@ void delete_all_keys(const Walk& walk, std::vector<std::string> others) {
     ranges.emplace_back(scan_request(keyspace, {})).from = kFlushKeyPrefix;
     ranges.emplace_back(scan_request(keyspace, {})).to = kFlushKeyPrefix;
   }
-  delete_ranges(walk, ranges, {});
+  const auto has_deleted = std::make_shared<bool>(false);
+  Walk deleting = walk;
+  deleting.respond = [has_deleted, respond = walk.respond](Reply reply) {
+    respond(reply.is_error() && *has_deleted
+                ? unknown_error("only some keys were deleted: " + reply.text)
+                : std::move(reply));
+  };
+  delete_ranges(deleting, ranges, {}, has_deleted);
 }
 
 }  // namespace kv::redis

@@ -499,6 +499,22 @@ TEST_F(OverloadTest, ACommandDoesNotFailBecauseAnOlderOneHasRunOutOfTime) {
     }
 }
 
+TEST_F(KeyTransactionTest, AFlushWhoseScanFailsSaysWhetherItHasDeletedKeys) {
+  const auto flush_until = [this](size_t keys_left) {
+    send("flushdb");
+    while (client_->has_commands_in_flight())
+      step([&](ClientReply& reply) {
+        auto* page = std::get_if<msg::ScanDone>(&reply);
+        if (page != nullptr && cluster_.values.size() == keys_left)
+          page->answer = Answer::unavailable;
+      });
+    return finish();
+  };
+  cluster_.store("a", "1");
+  EXPECT_EQ(flush_until(1), "-TRYAGAIN");
+  EXPECT_EQ(flush_until(0), "-UNKNOWN");
+}
+
 TEST_F(OverloadTest, ACommandEndsInTimeWhileNoMoreRequestsMayBeSent) {
   for (int i = 0; i < 1024; ++i) start("get " + std::to_string(i));
   pass(2100ms);
