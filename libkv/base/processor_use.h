@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "libkv/base/time.h"
 
@@ -16,9 +18,12 @@ struct ProcessorUse {
   uint64_t periods = 0, throttled_periods = 0;
 };
 
-/// Returns those of the process's main thread, or zeros if the kernel does not report them.
+/// By the thread's id.
+using ThreadUses = std::map<std::string, ProcessorUse>;
+
+/// Returns those of the process's threads. They are zeros if the kernel does not report them.
 /// Not thread-safe.
-ProcessorUse processor_use();
+ThreadUses processor_use();
 
 /// Returns true if the thread has run for nearly all of the time between two readings, if a quota
 /// has mostly held it back, or if it has waited for far longer than it ran. Threads that merely
@@ -31,6 +36,16 @@ inline bool is_saturated(const ProcessorUse& before, const ProcessorUse& after, 
       2 * (after.throttled_periods - before.throttled_periods) >= after.periods - before.periods;
   return running >= time - time / 8 || (is_throttled && waiting >= time / 10) ||
          (waiting >= 8 * running && waiting >= time / 5);
+}
+
+/// Returns true if that holds for any thread. With many connections, libzmq's is the busiest.
+inline bool is_saturated(const ThreadUses& before, const ThreadUses& after, Duration time) {
+  for (const auto& [thread, use] : after) {
+    const auto earlier = before.find(thread);
+    if (is_saturated(earlier != before.end() ? earlier->second : ProcessorUse(), use, time))
+      return true;
+  }
+  return false;
 }
 
 }  // namespace kv

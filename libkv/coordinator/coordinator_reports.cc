@@ -47,7 +47,7 @@ Report stalls_report(const Routing& routing, const View& view) {
 bool CoordinatorService::is_saturated(Instant now) {
   constexpr Duration kMeasuredTimeMin = 250ms;
   if (settings_.processor_use && now - processor_read_at_ >= kMeasuredTimeMin) {
-    const ProcessorUse before = std::exchange(processor_use_, settings_.processor_use());
+    const ThreadUses before = std::exchange(processor_use_, settings_.processor_use());
     was_saturated_ =
         kv::is_saturated(before, processor_use_, now - std::exchange(processor_read_at_, now));
   }

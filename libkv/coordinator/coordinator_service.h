@@ -58,8 +58,8 @@ struct CoordinatorSettings {
   size_t memory_bytes = 2 * limits::operations_bytes_max;
   uint64_t (*resident_bytes)() = nullptr;  ///< Measures the process for its status, if set.
   uint64_t clock = 0;                      ///< Which monotonic clock it reads (base/host_clock.h).
-  Duration busy_max = PauseBacklog::kBusyMax;   ///< A longer gap between two events is a pause.
-  std::function<ProcessorUse()> processor_use;  ///< Measures its thread for clients, if set.
+  Duration busy_max = PauseBacklog::kBusyMax;  ///< A longer gap between two events is a pause.
+  std::function<ThreadUses()> processor_use;   ///< Measures its threads for clients, if set.
   RoutingSettings routing;
   PutSettings put;
   GetSettings get;
@@ -235,7 +235,7 @@ class CoordinatorService final : public LoopHandler {
   RequestAdmission admission_;
   UnsentReplies unsent_{transport_, settings_.memory_bytes / 8};
   PauseBacklog pause_backlog_{settings_.busy_max};
-  ProcessorUse processor_use_;
+  ThreadUses processor_use_;
   Instant processor_read_at_{};
   bool was_saturated_ = false;  ///< Between the last two such readings.
   RetryBudget hedges_;

@@ -12,6 +12,11 @@ namespace kv {
 
 namespace {
 
+/// One thread serves the incoming connections, and one the outgoing. A socket must not have
+/// several, because its monitor could then report a connection's handshake or end before its start.
+constexpr int kIoThreads = 2;
+constexpr uint64_t kIncomingThread = 1, kOutgoingThread = 2;  // As bits.
+
 int milliseconds_of(std::chrono::milliseconds time) {
   return static_cast<int>(time.count());
 }
@@ -52,7 +57,7 @@ void set_limits(zmq::socket_t& socket, const NetOptions& options) {
 }  // namespace
 
 ZmqSockets::ZmqSockets(Poller& poller, const NetOptions& options)
-    : poller_(poller), options_(options), context_(1, options.sockets_max) {}
+    : poller_(poller), options_(options), context_(kIoThreads, options.sockets_max) {}
 
 Result<SocketPointer> ZmqSockets::open(zmq::socket_type type, uint64_t token) {
   const auto opened = std::make_shared<PolledSocket>();
@@ -62,6 +67,8 @@ Result<SocketPointer> ZmqSockets::open(zmq::socket_type type, uint64_t token) {
     return fail(ErrorKind::io, std::string("cannot open a socket: ") + error.what());
   }
   set_limits(opened->socket, options_);
+  opened->socket.set(zmq::sockopt::affinity,
+                     type == zmq::socket_type::router ? kIncomingThread : kOutgoingThread);
   opened->token = token;
   if (!poller_.add(opened->socket.get(zmq::sockopt::fd), token))
     return fail(ErrorKind::io, "too many descriptors are watched");

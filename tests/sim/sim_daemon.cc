@@ -38,7 +38,7 @@ Status SimDaemon::open(const SimDaemonWorld& world, DaemonKind kind) {
       // Each coordinator reports that it is saturated in 4 of every 12 seconds, at its own times.
       settings.processor_use = [this, shift = 2s * world.self.number] {
         const Duration time = environment_.clock.now().time_since_epoch() + shift;
-        return ProcessorUse{.running = time / 12s * 4s + std::min<Duration>(time % 12s, 4s)};
+        return ThreadUses{{"", {.running = time / 12s * 4s + std::min<Duration>(time % 12s, 4s)}}};
       };
       // A real coordinator reads its clock for each frame. Here, a turn's time passes in one piece.
       if (world.has_slow_processors) settings.busy_max = 2s;
