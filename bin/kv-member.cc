@@ -118,6 +118,14 @@ std::vector<kv::ActionHelp> member_actions() {
        "only if\na majority of the voters is lost, and kv-status advises it.",
        {"--yes", "--dry-run"},
        {{"kv-member vouch 1", "member 1 is the only survivor"}}},
+      {"downgrade",
+       "[cancel]",
+       "Prepare the cluster for the previous release",
+       "It turns off the features that the previous release would misread, and waits until the "
+       "cluster has\nsettled. All members must run.",
+       {},
+       {{"kv-member downgrade", "then install the old package"},
+        {"kv-member downgrade cancel", "stay with this release"}}},
       {"plan",
        "ACTION...",
        "Show what an action would do, and change nothing",
@@ -138,7 +146,7 @@ int main(int argc, char** argv) {
       .summary = "Add, remove and replace members while the cluster serves",
       .arguments = {{"ACTION",
                      "list, add, remove, replace, weight, dead, standby, active, undo, label, "
-                     "endpoint, pause, resume, accept-loss, vouch or plan",
+                     "endpoint, pause, resume, accept-loss, vouch, downgrade or plan",
                      &options.words}},
       .options =
           {

@@ -214,11 +214,11 @@ The guarantee has these limits:
 - A scan may show a part of a concurrent transaction, and a watch reports each key separately. *kv-backup*(1) and *kv-dump*(1) keep
   each transaction atomic.
 - A transaction exits 3 if the disks lack the space to finish or undo it (*FULL DISK* in *kv-node*(8)).
-- If the smallest key that a transaction writes loses its majority meanwhile, the other keys are unavailable too. If any other key
-  loses its majority after the commit, the transaction cannot finish, and the smallest key accepts no further transaction until it does.
-  *kv-dump --r 1* then warns, and may show a part of the
-  transaction.
-- Losing a majority of a key's replicas for good can leave a part of a transaction.
+- If one of its keys loses its majority during a transaction, the other keys can be unavailable too, even after it was acknowledged.
+  If that happens a moment later, only the smallest key that it has written accepts no further transaction. Both last until the
+  majority is back. *kv-dump --r 1* then warns, and may show a part of the transaction, or none of it.
+- Losing a majority of a key's replicas for good can leave a part of a transaction. It can also undo, at all of its keys, one that was
+  acknowledged just before.
 
 # SCANS, BACKUPS AND WATCHES
 

@@ -37,7 +37,8 @@ cluster's time. A cp key has a *version* in place of the dot, and the *ballot* o
 have the same record.
 
 An intent has a line with its transaction and the planned change. Only the intent at the transaction's primary key turns from *pending*
-to *committed*.
+to *committed*. If it is *staged*, the transaction takes effect once each of its keys has the intent on a majority, unless its coordinator
+aborts it instead of acknowledging it.
 
 # OPTIONS
 

@@ -396,10 +396,12 @@ locked has format 2, which clients never receive:
 record     [2, kind, context, siblings, ballot, intent]
   intent   [client u64, number u64, primary bytes, others list of bytes,
             committed bool, change, began time, patience duration
-            {, client u64, number u64 {, is_batch bool}}]
+            {, client u64, number u64 {, is_batch bool {, is_staged bool}}}]
              client, number     the id of the attempt
              others, committed  set only at the primary
-             change             a sibling; nil at the primary and at a key that is only read
+             change             a sibling; nil at a key that is only read, and at the primary
+                                unless that is staged and not committed
+             is_staged          it may have been acknowledged if all its keys have their intents
              the second pair    put id of the transaction that continues this hold, or 0, 0
 ```
 
@@ -419,12 +421,13 @@ A cluster map is a msgpack array:
 ```
 map        [format, cluster id (bin 16), epoch, partition bits, members, voters, placements,
             keyspaces, reason, clients, dropped keyspace ids, moves paused, revoked keys,
-            release]
+            release, downgrade]
              a revoked key: the last 8 bytes of the public key, as a big-endian u64
              release: the minor number of the release that all members have been seen to run;
              6 if it is absent
-             format: 6 while a keyspace has pending or flag 128, else 5; 1 to 4 are only read
-             the last five: omitted from the end if empty, false or absent
+             downgrade: the epoch at which kv-member downgrade began
+             format: 5 or 6, as described below; 1 to 4 are only read
+             the last six: omitted from the end if empty, false or absent
 member     [number, dc, rack, host, endpoints, weight, state, store id]
              endpoints: of kv-node, kv-gossip, kv-coordinator and kv-repair
              state: 0 active, 1 standby, 2 leaving, 3 dead
@@ -473,8 +476,9 @@ Versions before 0.3.0 refuse cluster maps of format 2. Those before 0.4.0 refuse
 before 0.5.0 refuse format 4. Those before 0.7.0 refuse format 5, also in a backup. It adds the role _monitor_, an N above 7, a
 target N below N, and the stages 3, 4 and 5 of a slot (with successor 0). Since 0.8.0, no map is written in an earlier format.
 
-Versions before 0.8.0 refuse format 6, which is written only while a keyspace has pending quorums or a recorded loss. It adds a
-keyspace's _pending_ and flag 128, and a placement's _losses_. A placement's _n origin_ is also written in format 5, and 0.7.0 ignores it.
+Versions before 0.8.0 refuse format 6, which adds a keyspace's _pending_ and flag 128, and a placement's _losses_. It is written while a
+map has one of those. Members also use it if the release is 8 and there is a cp keyspace, because 0.7.0 would misread a staged intent. A
+placement's _n origin_ and the map's _downgrade_ are also written in format 5, and 0.7.0 ignores them.
 
 Since 0.7.0, a cluster map ends with the release that all members have been seen to run, and every cp keyspace has the flags 16
 and 64. A kv-gossip sets them on a cp keyspace that lacks them.

@@ -79,6 +79,11 @@ _MEMBERS_ is one or more numbers, or *dc*=_NAME_ for the members of a data centr
 	While moves are paused, none begins, no data is copied for those that have begun, and a change of N waits. Writes still go to
 	both members of each move.
 
+*downgrade* [*cancel*]
+	Prepares the cluster for members of the previous release (_/usr/share/doc/kv/upgrading.md_). It turns off the features that they
+	would misread, waits for up to an hour until the cluster has settled, and lowers the release in the cluster map. All members must
+	run. It prints no plan and does not ask, because *downgrade cancel* undoes it. If it fails or is interrupted, run it again.
+
 In an encrypted cluster, *add*, *replace* and *endpoint* need the cluster's key. Run them on a member's host, or set
 *KV_KEY_FILE*.
 

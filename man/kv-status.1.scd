@@ -89,7 +89,7 @@ _finding:_
 	down. The last becomes a trouble if it holds up a refill, a purge or a change of N, or if a move waits for that kv-repair.
 
 _upgrade:_
-	The members run different releases (_release-differs_). This alone leaves the cluster healthy.
+	The members run different releases, or a downgrade has begun (_release-differs_). This alone leaves the cluster healthy.
 
 A finding's severity is _failing_ for _outage_, _notice_ for _release-differs_, _n-changes_ and _quorums-change_, and otherwise
 _degraded_. The last two are _degraded_ troubles while they wait for a full disk.

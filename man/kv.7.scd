@@ -96,7 +96,7 @@ Parentheses give the terms of other systems, where they differ.
 
 *intent*
 	A transaction's lock on a key, which is stored beside the value and has the planned change. The intent at the transaction's
-	_primary_ key decides the outcome. (CockroachDB: write intent. Percolator: lock.)
+	_primary_ key records the outcome. (CockroachDB: write intent. Percolator: lock.)
 
 *key group*
 	The keys that are equal up to a separator, in a keyspace that was created with *--group-by*. They share a partition, so a scan

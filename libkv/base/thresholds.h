@@ -98,7 +98,8 @@ struct Thresholds {
   size_t scan_page_bytes;
   /// A page also ends after this many keys, even if all were deleted.
   size_t scan_examined_keys;
-  /// A coordinator remembers a cp key's value up to this size, and then skips the next prepare.
+  /// A coordinator remembers a cp key's value up to this size. Only then can a round that needs the
+  /// value skip its prepare, and a transaction be staged.
   size_t lead_value_bytes_max;
   /// The memory for all such keys.
   size_t leads_bytes_max;

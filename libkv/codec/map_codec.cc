@@ -416,19 +416,17 @@ std::vector<T> decode_list(MsgpackReader& reader, T (*decode)(MsgpackReader&), s
   return list;
 }
 
-}  // namespace
-
-std::string encode_map(const ClusterMap& map) {
+std::string encode_map_for(Release oldest_reader, const ClusterMap& map) {
   MsgpackWriter writer;
   // Later fields are there as far as one of them says something.
-  const bool has_release = map.release != kUnrecordedRelease;
+  const bool has_release = map.release != kUnrecordedRelease || map.downgrade != 0;
   const bool has_revoked = !map.revoked_keys.empty() || has_release;
   const bool has_paused = map.moves_paused || has_revoked;
   const bool has_dropped = !map.dropped.empty() || has_paused;
   const bool has_clients = !map.clients.empty() || has_dropped;
   writer.array(kMapFields + (has_clients ? 1 : 0) + (has_dropped ? 1 : 0) + (has_paused ? 1 : 0) +
-               (has_revoked ? 1 : 0) + (has_release ? 1 : 0));
-  writer.unsigned_integer(map.release_needed() >= 8 ? kMapFormatOfRelease8 : kMapFormatOfRelease7);
+               (has_revoked ? 1 : 0) + (has_release ? 1 : 0) + (map.downgrade != 0 ? 1 : 0));
+  writer.unsigned_integer(oldest_reader >= 8 ? kMapFormatOfRelease8 : kMapFormatOfRelease7);
   encode_cluster_id(map.cluster, writer);
   writer.unsigned_integer(map.epoch);
   writer.unsigned_integer(map.partition_bits);
@@ -445,7 +443,18 @@ std::string encode_map(const ClusterMap& map) {
   if (has_revoked) writer.array(map.revoked_keys.size());
   for (const uint64_t fingerprint : map.revoked_keys) writer.unsigned_integer(fingerprint);
   if (has_release) writer.unsigned_integer(map.release);
+  if (map.downgrade != 0) writer.unsigned_integer(map.downgrade);
   return writer.take();
+}
+
+}  // namespace
+
+std::string encode_map(const ClusterMap& map) {
+  return encode_map_for(map.release_needed(), map);
+}
+
+std::string encode_map_for_commands(const ClusterMap& map) {
+  return encode_map_for(map.release_of_fields(), map);
 }
 
 Result<ClusterMap> decode_map(BytesView bytes) {
@@ -484,6 +493,10 @@ Result<ClusterMap> decode_map(BytesView bytes) {
   if (extra > 0) {
     --extra;
     map.release = static_cast<Release>(reader.unsigned_integer(UINT8_MAX));
+  }
+  if (extra > 0) {
+    --extra;
+    map.downgrade = reader.unsigned_integer();
   }
   reader.skip(extra);
   KV_TRY(reader.finish("cluster map"));

@@ -4,12 +4,13 @@
 // On disk and on the wire: never change; fields are only added at the end, and a decoder passes
 // over those it does not know. A greater format number is refused. All formats have the
 // same layout; each was introduced so that older releases refuse what they would misread. A map is
-// written in format 6 while ClusterMap::release_needed() is 8, and otherwise in format 5.
+// written in format 6 if its reader must be of 0.8.0, and otherwise in format 5.
 //
 //   map        [1 to 6, cluster id (16 bytes), epoch, partition bits, members, voters, placements,
 //               keyspaces, reason]
 //                then the clients, the dropped keyspaces, whether moves are paused, the revoked
-//                keys, and the members' release (6 if absent), as far as one is set
+//                keys, the members' release (6 if absent), and the epoch of a downgrade, as
+//                far as one is set
 //   member     [number, dc, rack, host, endpoints by daemon, weight, state, store id]
 //   placement  [id, n, counts, table]       counts: flat array, dc, copies, …; table: Q rows
 //                then `grows`, the target N, its counts, the origin of N, and the losses (a flat
@@ -38,7 +39,12 @@
 
 namespace kv {
 
+/// Returns the form in which members store and exchange the map. A member that is older than
+/// ClusterMap::release_needed() refuses it.
 std::string encode_map(const ClusterMap& map);
+/// Returns the form for commands and backups. They handle no intents, so they only need to
+/// understand the map's fields.
+std::string encode_map_for_commands(const ClusterMap& map);
 /// Errors: corrupt (it does not parse, or breaks a rule of check()), format.
 Result<ClusterMap> decode_map(BytesView bytes);
 

@@ -75,7 +75,9 @@ Ballot decode_ballot(MsgpackReader& reader) {
 
 void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   if (!intent) return writer.nil();
-  const size_t later_fields = intent->is_batch ? 3 : intent->continued_by != PutId() ? 2 : 0;
+  size_t later_fields = intent->continued_by != PutId() ? 2 : 0;
+  if (intent->is_batch) later_fields = 3;
+  if (intent->is_staged) later_fields = 4;
   writer.array(kIntentFields + later_fields);
   writer.unsigned_integer(intent->attempt.client);
   writer.unsigned_integer(intent->attempt.number);
@@ -89,7 +91,8 @@ void encode_intent(const SharedIntent& intent, MsgpackWriter& writer) {
   if (later_fields == 0) return;
   writer.unsigned_integer(intent->continued_by.client);
   writer.unsigned_integer(intent->continued_by.number);
-  if (intent->is_batch) writer.boolean(true);
+  if (later_fields >= 3) writer.boolean(intent->is_batch);
+  if (later_fields >= 4) writer.boolean(intent->is_staged);
 }
 
 SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
@@ -114,9 +117,10 @@ SharedIntent decode_intent(MsgpackReader& reader, const SharedBytes& owner) {
     extra -= 2;
     intent.continued_by.client = reader.unsigned_integer();
     intent.continued_by.number = reader.unsigned_integer();
-    if (extra > 0) {
+    for (bool* flag : {&intent.is_batch, &intent.is_staged}) {
+      if (extra == 0) break;
       --extra;
-      intent.is_batch = reader.boolean();
+      *flag = reader.boolean();
     }
   }
   reader.skip(extra);

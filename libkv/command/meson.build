@@ -51,6 +51,7 @@ cold_sources += files(
   'trace_text.cc',
   'admin/access_command.cc',
   'admin/admin_word.cc',
+  'admin/downgrade.cc',
   'admin/alter_command.cc',
   'admin/ask_gossip.cc',
   'admin/differences.cc',

@@ -448,6 +448,7 @@ Report AdminDesk::cluster() const {
   report.set("asked_member", self_.number).set("capabilities", kOwnCapabilities);
   const Release needed = map.release_needed();
   report.set("release", release_text(map.release)).set("release_needed", needed);
+  report.set("is_downgrading", map.downgrade != 0);
   if (map.moves_paused) report.set("moves_paused", true);
   report.set("wall_time", static_cast<uint64_t>(microseconds_of(clock_.wall())));
   report.set("cluster_time", static_cast<uint64_t>(microseconds_of(watch_.clock().expiry_time())));
@@ -498,7 +499,7 @@ Report AdminDesk::cluster() const {
 }
 
 Report AdminDesk::encoded_map() const {
-  Report report = Report::object().set("map", encode_map(*watch_.map()));
+  Report report = Report::object().set("map", encode_map_for_commands(*watch_.map()));
   report.set("member", self_.number).set("capabilities", kOwnCapabilities);
   return report;
 }

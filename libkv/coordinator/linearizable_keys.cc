@@ -83,7 +83,8 @@ LinearizableKeys::Next LinearizableKeys::transaction(PeerId client, msg::ClientT
   };
   if (at.disputed && std::ranges::any_of(request.keys, expires))
     return no(Answer::unavailable, kTimeIsDisputed);
-  shared_.transactions.begin(client, std::move(request), keyspace, at);
+  shared_.transactions.begin(client, std::move(request), keyspace,
+                             shared_.watch.map()->allows_staging(), at);
   return Replies();
 }
 
@@ -105,8 +106,9 @@ LinearizableKeys::Next LinearizableKeys::run(PeerId client, RegisterRequest requ
   request.keyspace = keyspace->name;
   // In a round, a read gets its turn between two locks. On its own it could meet one after the
   // other.
-  const bool reads_alone = request.only_reads() && registers_.running(RegisterDesk::name_of(
-                                                       keyspace->id, request.key.view())) == 0;
+  const bool reads_alone =
+      request.only_reads() && !request.prepares() &&
+      registers_.running(RegisterDesk::name_of(keyspace->id, request.key.view())) == 0;
   return reads_alone ? begin_read(client, std::move(request), *keyspace, now)
                      : join_rounds(client, std::move(request), *keyspace, now);
 }
@@ -167,6 +169,10 @@ LinearizableKeys::Next LinearizableKeys::join_rounds(PeerId client, RegisterRequ
   const bool follows_rounds = number != 0 && !handover_.has_requests(name);
   if (!request.handed_on && !follows_rounds && handover_.is_contended(name, now)) {
     const auto leader = handover_.leader_of(keyspace, request.key.view(), now);
+    // Only this coordinator's rounds can stage a lock.
+    if ((leader || handover_.has_requests(name)) &&
+        (request.prepares() || (request.is_staged_lock() && !request.in_doubt)))
+      return Replies{{client, refusal_of(request, Answer::busy, "", {})}};
     // With earlier requests both here and elsewhere, either way could overtake one.
     if (handover_.must_hold(name, leader) || (number != 0 && leader)) {
       request.keyspace_id = keyspace.id;

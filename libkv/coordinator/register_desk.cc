@@ -44,14 +44,17 @@ void RegisterDesk::ended(const std::string& name, std::optional<RegisterLead> le
   const auto place = places_.find(name);
   KV_ASSERT(place != places_.end());
   const Entries::iterator entry = place->second;
-  if (!lead || lead->record.value_bytes() > thresholds.lead_value_bytes_max) {
+  const bool is_large = lead && lead->record.value_bytes() > thresholds.lead_value_bytes_max;
+  // Every step that resolves an intent may need the value.
+  if (!lead || (is_large && lead->record.intent)) {
     places_.erase(place);
     running_.erase(entry);
     return;
   }
   // A value may be a small part of a large message, which would be kept with it.
+  lead->lacks_value |= is_large;
   for (Sibling& sibling : lead->record.siblings)
-    sibling.value = SharedBytes::copy_of(sibling.value.view());
+    sibling.value = is_large ? SharedBytes() : SharedBytes::copy_of(sibling.value.view());
   bytes_ += bytes_of(name, *lead);
   entry->operation = 0;
   entry->lead = std::move(lead);

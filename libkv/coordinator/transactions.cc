@@ -39,13 +39,14 @@ void Transactions::start(Running running, const Moment& at) {
 }
 
 void Transactions::begin(PeerId client, msg::ClientTxn request, const Keyspace& keyspace,
-                         const Moment& at) {
+                         bool may_stage, const Moment& at) {
   const size_t bytes = transaction_bytes(request);
   // Those that have their turn may be waiting for the locks that this one continues.
   const bool has_turn = !writes(request) || request.continues != PutId() ||
                         turns_.add(next_number_, keyspace.id, request);
   TransactionDriver driver(std::move(request), seed_ + next_number_, patience_, bytes_max_);
   if (!has_turn) driver.wait_for_turn();
+  if (may_stage) driver.allow_staging();
   start({std::move(driver), keyspace.id, client, bytes}, at);
 }
 
@@ -119,8 +120,10 @@ void Transactions::perform(uint64_t number, StepActions actions, const Moment& a
 void Transactions::send_steps(Running& running) {
   while (running.sent < running.steps.size() && running.sent - running.answered < steps_at_once_) {
     Request step{kStepClient, running.steps[running.sent++]};
-    if (running.answer_bytes <= bytes_max_ &&
-        running.old_bytes <= limits::locked_bytes_for(bytes_max_)) {
+    if (running.is_doomed && (step.request.prepares() || step.request.is_staged_lock())) {
+      cancel(step);
+    } else if (running.answer_bytes <= bytes_max_ &&
+               running.old_bytes <= limits::locked_bytes_for(bytes_max_)) {
       output_.requests.push_back(std::move(step));
     } else {
       fail(step, "the values that were read are too large");
@@ -160,15 +163,16 @@ void Transactions::on_reply(msg::PutDone answer, const Moment& at) {
   Running& running = found->second;
   const size_t index = answer.id - (number << kRequestIdBits);
   if (is_decided(answer)) resume_behind(running.steps.at(index));
-  const bool has_lost = answer.answer == Answer::busy || answer.answer == Answer::conflict;
-  if (has_lost && running.steps.at(index).verb() == ChangeVerb::lock &&
-      !std::exchange(running.is_doomed, true))
-    cancel_doomed_locks();
+  const RegisterRequest& step = running.steps.at(index);
+  const bool has_lost =
+      step.prepares() ? answer.made_in.empty() || answer.answer != Answer::ok
+                      : step.verb() == ChangeVerb::lock &&
+                            (answer.answer == Answer::busy || answer.answer == Answer::conflict);
+  if (has_lost && !std::exchange(running.is_doomed, true)) cancel_doomed_locks();
   running.old_bytes += answer.old_bytes;
   answer.records.resize(1);
   for (Sibling& value : answer.records[0].record.siblings) {
-    if (const auto& change = running.steps.at(index).change; change && change->omits_value)
-      value.value = {};
+    if (step.change && step.change->omits_value) value.value = {};
     running.answer_bytes += value.value.size();
     bytes_ += value.value.size();
   }
@@ -234,7 +238,9 @@ void Transactions::cancel_doomed_locks() {
 }
 
 void Transactions::wait(Request blocked, const SharedIntent& intent, const Moment& at) {
-  if (is_doomed(blocked)) return cancel(blocked);
+  // A prepare has no priority, so it could meet one intent after the other. A lock has.
+  const bool has_waited = std::exchange(blocked.request.has_waited, true);
+  if (is_doomed(blocked) || (has_waited && blocked.request.prepares())) return cancel(blocked);
   using Driver = IntentSettler::Driver;
   if (!settling_.contains(intent->attempt))
     start_settler(intent, is_driven_here(intent->attempt) ? Driver::here : Driver::elsewhere,
@@ -259,13 +265,17 @@ std::vector<Transactions::Request> Transactions::take_waiting(
 }
 
 void Transactions::resume_behind(const RegisterRequest& step) {
-  if (!step.change || !step.change->intent || step.verb() == ChangeVerb::lock) return;
+  if (!step.change || !step.change->intent || step.verb() == ChangeVerb::lock ||
+      step.verb() == ChangeVerb::fence)
+    return;
   const auto found = settling_.find(step.change->intent->attempt);
   if (found == settling_.end()) return;
+  const bool commits = step.verb() == ChangeVerb::commit ||
+                       (step.verb() == ChangeVerb::apply && step.is_at_primary());
   const auto is_unblocked = [&](const Request& each) {
     const RegisterRequest& request = each.request;
     return request.key == step.key &&
-           (step.verb() != ChangeVerb::commit || request.verb() != ChangeVerb::lock);
+           !(commits && (request.verb() == ChangeVerb::lock || request.prepares()));
   };
   for (Request& each : take_waiting(found->second, is_unblocked))
     output_.requests.push_back(std::move(each));
@@ -297,6 +307,7 @@ bool Transactions::finishes_refused_work(const ClusterMap& map) const {
     if (keyspace == nullptr) continue;
     if (const auto* driver = std::get_if<TransactionDriver>(&running.machine)) {
       if (keyspace->is_read_only && writes(driver->request())) return true;
+      if (driver->stages() && !map.allows_staging()) return true;
     } else if (const auto* settler = std::get_if<IntentSettler>(&running.machine)) {
       for (const Request& each : settling_.at(settler->attempt()).waiting)
         if (keyspace->is_read_only && each.request.verb() == ChangeVerb::put) return true;

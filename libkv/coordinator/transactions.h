@@ -51,7 +51,8 @@ class Transactions {
   Transactions(uint64_t seed, Duration patience, size_t value_bytes_max);
 
   /// REQUIRES: check_transaction() accepts the request, and the keyspace allows it.
-  void begin(PeerId client, msg::ClientTxn request, const Keyspace& keyspace, const Moment& at);
+  void begin(PeerId client, msg::ClientTxn request, const Keyspace& keyspace, bool may_stage,
+             const Moment& at);
   /// REQUIRES: PageSettler::is_needed(page).
   void settle_page(PeerId client, const msg::ClientScan& request, msg::ScanDone page,
                    const Moment& at);
@@ -85,7 +86,7 @@ class Transactions {
   /// Return the number of machines and waiting requests, and the size of their keys and values.
   size_t open() const { return running_.size() + waiting_count_; }
   size_t bytes() const { return bytes_; }
-  /// Returns true if something is still running that the keyspace's flags in `map` now refuse.
+  /// Returns true if something is still running that `map` now refuses.
   bool finishes_refused_work(const ClusterMap& map) const;
   struct Counters {
     uint64_t commits = 0, conflicts = 0, intents_settled = 0, pauses = 0;
@@ -105,7 +106,7 @@ class Transactions {
     StepAnswers answers = {};
     size_t sent = 0, answered = 0, answer_bytes = 0;
     uint64_t old_bytes = 0;  ///< That the locks of the batch have found.
-    bool is_doomed = false;  ///< A lock of the batch has failed, so the others need not wait.
+    bool is_doomed = false;  ///< A lock or prepare has failed, so the others need not wait.
   };
   struct Settling {
     uint64_t settler = 0;

@@ -105,6 +105,9 @@ std::string to_string(const QuorumSetting& setting);
 bool is_keyspace_name(const std::string& name);
 inline constexpr const char* kTransactionsStay =
     "transactions cannot be turned off: every cp keyspace has them, at no cost to gets and puts";
+inline constexpr const char* kLossUndoesTransactions =
+    "a recent transaction that used a lost key may be undone at its other keys, too, although it "
+    "was acknowledged";
 /// Returns the message for a write to a read-only keyspace.
 inline std::string read_only_text(const std::string& name) {
   return "keyspace " + name + " is read-only: kv-keyspace alter " + name +

@@ -52,13 +52,16 @@ struct Intent {
   std::string primary;
   std::vector<std::string> others;  ///< Listed only at the primary.
   bool is_committed = false;        ///< Set only at the primary, whose value is then the new one.
-  std::optional<Sibling> change;    ///< Absent at the primary, and at a key that is only read.
+  /// Absent at a key that is only read. The primary has one only while it is staged and pending.
+  std::optional<Sibling> change;
   // These two decide who waits for whom, and for how long. Safety depends on neither.
   WallTime began{};
   Duration patience{};
   /// The put id of the transaction that has continued this hold. No other may do so after it.
   PutId continued_by = {};
   bool is_batch = false;  ///< As in msg::ClientTxn.
+  /// The attempt has committed once all of its keys have agreed on their intents.
+  bool is_staged = false;
 
   size_t key_bytes() const;
   friend bool operator==(const Intent&, const Intent&) = default;

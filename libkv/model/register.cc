@@ -158,7 +158,7 @@ bool RegisterDraft::lock(const RegisterChange& change, BytesView key) {
   Intent intent = intent_ ? *intent_ : *change.intent;
   intent.continued_by = change.intent->continued_by;
   intent.is_batch = change.intent->is_batch;
-  if (change.put != PutId() && key != intent.primary &&
+  if (change.put != PutId() && (key != intent.primary || intent.is_staged) &&
       !(intent_ && KV_PLANTED(txn_continue_without_changes))) {
     intent.change = sibling_for(change);
     intent.change->value = SharedBytes::copy_of(intent.change->value.view());
@@ -169,16 +169,18 @@ bool RegisterDraft::lock(const RegisterChange& change, BytesView key) {
 }
 
 bool RegisterDraft::resolve(const RegisterChange& step) {
-  if (!intent_.is_of(step.intent->attempt) ||
-      intent_->is_committed != (step.verb == ChangeVerb::clear))
-    return false;
+  if (!intent_.is_of(step.intent->attempt)) return false;
+  if (step.verb == ChangeVerb::fence) return true;
+  if (intent_->is_committed != (step.verb == ChangeVerb::clear)) return false;
+  const bool applies = step.verb == ChangeVerb::apply && intent_->change;
+  if (applies) replace(*intent_->change);
+  if (step.verb == ChangeVerb::commit) replace(sibling_for(step));
   SharedIntent left;
-  if (step.verb == ChangeVerb::apply && intent_->change) replace(*intent_->change);
-  if (step.verb == ChangeVerb::commit) {
-    replace(sibling_for(step));
+  if ((applies || step.verb == ChangeVerb::commit) && !intent_->others.empty()) {
     Intent committed = *intent_;
     committed.is_committed = true;
-    if (!committed.others.empty()) left = SharedIntent(std::move(committed));
+    committed.change.reset();
+    left = SharedIntent(std::move(committed));
   }
   set_intent(std::move(left));
   expire();

@@ -34,8 +34,9 @@ enum class ChangeVerb : uint8_t {
   lock = 3,    ///< Stores an intent, if the condition holds.
   commit = 4,  ///< At the primary: makes the change, if the intent is still pending.
   drop = 5,    ///< Removes a pending intent. At the primary, this aborts the attempt.
-  apply = 6,   ///< At another key: makes the intent's change, and removes the intent.
+  apply = 6,   ///< Makes the intent's change, and removes it. At a staged primary, this commits.
   clear = 7,   ///< At the primary: removes a committed intent.
+  fence = 8,   ///< Finds the intent, or makes sure that its staged lock can never be agreed.
 };
 
 struct RegisterChange {
@@ -58,9 +59,15 @@ struct RegisterChange {
   uint64_t old_bytes_max = 0;
   bool renews =
       false;  ///< It keeps the key's value. It fails, as a condition does, if there is none.
+  /// For a read: it also waits for a committed intent, and returns a ballot for a staged lock.
+  bool prepares = false;
+  /// For a staged lock: the only ballot under which it can be made. Neither this nor `prepares` is
+  /// sent to another coordinator.
+  Ballot ballot = {};
 
   /// Returns true for a lock that only adds its change to the intent of a hold.
   bool continues() const { return verb == ChangeVerb::lock && intent->continued_by != PutId(); }
+  bool is_staged_lock() const { return verb == ChangeVerb::lock && intent->is_staged; }
   bool only_reads() const { return verb == ChangeVerb::read || verb == ChangeVerb::look; }
 };
 
@@ -93,8 +100,8 @@ class RegisterDraft {
   /// Returns false if the condition is not met. REQUIRES: there is no intent, or the change
   /// continues it.
   bool lock(const RegisterChange& change, BytesView key);
-  /// Performs a commit, drop, apply or clear. Returns false, and changes nothing, if the attempt's
-  /// intent is not there in the state that the step needs.
+  /// Performs any step but a read, look or lock. Returns false, and changes nothing, if the
+  /// attempt's intent is not there in the state that the step needs.
   bool resolve(const RegisterChange& step);
 
   /// Returns true if the change would create the key, or make its value longer.

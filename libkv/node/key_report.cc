@@ -53,6 +53,7 @@ Report report_of(const Intent& intent) {
   report.set("attempt", to_text(intent.attempt)).set("primary", intent.primary);
   report.set("others", std::move(others)).set("committed", intent.is_committed);
   report.set("began", microseconds_of(intent.began));
+  if (intent.is_staged) report.set("staged", true);
   if (!intent.change) return report;
   return report.set("change", Report::object()
                                   .set("tombstone", intent.change->tombstone)

@@ -193,6 +193,8 @@ std::vector<std::string> losses_without(const ClusterMap& map, const std::set<Me
                       "are lost, so keys may be missing, "
                       "have old values, or return after a delete",
                       keyspace.name, latest_writes, map.partitions()));
+    if (all_keys + latest_writes > 0 && keyspace.may_have_intents())
+      losses.push_back(std::format("keyspace {}: {}", keyspace.name, kLossUndoesTransactions));
   }
   return losses;
 }

@@ -86,9 +86,14 @@ bool ClusterMap::has_revoked(const std::string& key) const {
   return std::ranges::count(revoked_keys, key_fingerprint(key)) > 0;
 }
 
-Release ClusterMap::release_needed() const {
+Release ClusterMap::release_of_fields() const {
   const auto is_new = [](const Keyspace& each) { return each.pending || each.has_loss; };
   return std::ranges::any_of(keyspaces, is_new) ? Release{8} : kOldestServedRelease;
+}
+
+// A member of 0.7.0 would abort a staged transaction that has been acknowledged.
+Release ClusterMap::release_needed() const {
+  return release >= 8 && may_have_intents() ? Release{8} : release_of_fields();
 }
 
 const ClientAccess* ClusterMap::client(const std::string& key) const {

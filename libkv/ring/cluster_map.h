@@ -195,6 +195,9 @@ struct ClusterMap {
   /// All members have been seen to run at least this release (gossip/machines/map_upgrade.h). A
   /// feature that the previous release would misread must wait for it, and raise release_needed().
   Release release = kOwnRelease;
+  /// The epoch at which an admin began to return the cluster to the previous release, or 0. Until a
+  /// member of that release is seen, no transaction is staged, and `release` does not rise.
+  Epoch downgrade = 0;
 
   uint32_t partitions() const { return 1u << partition_bits; }
   const MemberInfo* member(MemberNumber number) const;       ///< Null if there is none.
@@ -203,9 +206,13 @@ struct ClusterMap {
   const Keyspace* keyspace(const std::string& name) const;   ///< Null if there is none.
   const Keyspace* keyspace(KeyspaceId id) const;             ///< Null if there is none.
   bool has_revoked(const std::string& key) const;
-  /// Returns the oldest release that can read this map. `release` does not fall below it, and older
-  /// members cannot join, and are ignored.
+  /// Returns the oldest release that understands all fields of this map.
+  Release release_of_fields() const;
+  /// Returns the oldest release whose members can serve this cluster. `release` does not fall below
+  /// it, and older members cannot join, and are ignored.
   Release release_needed() const;
+  /// Returns true if coordinators may stage transactions (coordinator/cp/transaction_driver.h).
+  bool allows_staging() const { return release >= 8 && downgrade == 0; }
   bool may_have_intents() const {
     return std::ranges::any_of(keyspaces, &Keyspace::may_have_intents);
   }

@@ -55,6 +55,13 @@ void restore_n_origins(const ClusterMap& held, ClusterMap* proposed) {
 Result<ClusterMap> vetted_proposal(const ClusterMap& held, ClusterMap proposed, Release proposer) {
   if (is_too_old(proposer))
     return fail(ErrorKind::invalid, "the command is from " + too_old_text() + ": upgrade it");
+  // That command would not notice a new member that is as old as itself.
+  const auto is_new = [&held](const MemberInfo& each) {
+    return held.member(each.number) == nullptr;
+  };
+  if (is_too_old(proposer, held.release_needed()) && std::ranges::any_of(proposed.members, is_new))
+    return fail(ErrorKind::invalid, "a command from " + too_old_text(held.release_needed()) +
+                                        " cannot add a member to this cluster: upgrade it");
   KV_TRY(check_keyspace_guards(held, proposed));
   for (Keyspace& keyspace : proposed.keyspaces) {
     const Keyspace* before = held.keyspace(keyspace.id);
@@ -62,7 +69,10 @@ Result<ClusterMap> vetted_proposal(const ClusterMap& held, ClusterMap proposed, 
       return fail(ErrorKind::invalid, kTransactionsStay);
     keyspace.old_transaction_flags.reset();
   }
-  if (proposer < kOwnRelease) restore_n_origins(held, &proposed);
+  if (proposer < kOwnRelease) {
+    restore_n_origins(held, &proposed);
+    proposed.downgrade = held.downgrade;
+  }
   return with_revoked_keys(held, std::move(proposed));
 }
 

@@ -201,7 +201,7 @@ class FieldReader {
     return static_cast<uint64_t>(ConditionKind::value);
   }
   static constexpr uint64_t enum_max(ChangeVerb) {
-    return static_cast<uint64_t>(ChangeVerb::clear);
+    return static_cast<uint64_t>(ChangeVerb::fence);
   }
   static constexpr uint64_t enum_max(msg::IntentPoll) {
     return static_cast<uint64_t>(msg::IntentPoll::resume);

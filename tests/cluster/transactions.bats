@@ -252,3 +252,35 @@ END
   seq 8 | KV_URL=$url xargs -P 8 -I{} python3 program
   assert_keys ann=95 bob=105 receipt/4711=5
 }
+
+@test "an expiry that a line cannot get is refused, and nothing is stored" {
+  use_bank
+  assert_exit 2 txn '{"key":"ann","value":"1"}' '{"key":"bob","value":"1","expiry":"2001-01-01T00:00:00Z"}'
+  grep -F 'line 2: its expiry has passed' err
+  assert_exit 2 txn "$(kv-get --jsonl bob | jq -c 'del(.context) | .expiry = "2001-01-01T00:00:00Z"')"
+  grep -F 'line 1: its expiry has passed' err
+  assert_exit 2 txn '{"key":"ann","value":"1"}' '{"key":"bob","expiry":"never"}'
+  grep -F 'line 2: an expiry needs a value' err
+  assert_keys ann=100 bob=100
+}
+
+@test "a downgrade needs all members, keeps the release low beside transactions, and can be cancelled" {
+  start_cluster 3 --partitions 8
+  create_bank
+  release_is() { [[ $(kv-status --json | jq -r .release) == "$1" ]]; }
+  kv-cluster stop 3
+  assert_exit 3 kv-member downgrade --timeout 2s
+  grep -F 'member 3 has not confirmed it' err
+  release_is 0.8
+  kv-cluster start 3
+  kv-wait --ready
+  kv-member downgrade
+  txn '{"key":"ann","value":"1"}' '{"key":"bob","value":"2"}'
+  kv-wait --settled
+  release_is 0.7
+  kv-status --check
+  kv-status | grep -F 'a downgrade has begun'
+  kv-member downgrade cancel
+  await 30 release_is 0.8
+  assert_keys ann=1 bob=2
+}

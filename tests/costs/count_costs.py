@@ -64,8 +64,10 @@ CASES = (
     ("cp-get-batch", "client", "get", "batches", BATCH, 24),
     ("put-scatter", "client", "put", "scattered", BATCH, 8),
     ("get-scatter", "client", "get", "scattered", BATCH, 8),
-    ("SET", "kv-redis", b"SET key%d " + b"v" * 100, b"+OK\r\n", 1, 96),
-    ("GET", "kv-redis", b"GET key%d", b"$100\r\n" + b"v" * 100 + b"\r\n", 1, 96),
+    ("SET", "kv-redis", b"SET key%(key)d " + b"v" * 100, b"+OK\r\n", 1, 96),
+    ("GET", "kv-redis", b"GET key%(key)d", b"$100\r\n" + b"v" * 100 + b"\r\n", 1, 96),
+    ("MSET", "kv-redis", b"MSET" + b"".join(b" many%%(key)d-%d " % i + b"v" * 100 for i in range(16)),
+     b"+OK\r\n", 1, 12),
     ("kv-get", "kv-get"),
 )
 
@@ -108,6 +110,12 @@ def read_profile(path, with_handshakes):
                 counts["instructions"] -= int(line.split()[1])
             is_inclusive = False
     return counts
+
+
+def read_reply(redis):
+    """Returns the bytes of one reply of kv-redis that is no array."""
+    line = redis.readline()
+    return line + (redis.read(int(line[1:]) + 2) if re.match(rb"\$\d", line) else b"")
 
 
 class CountedCluster:
@@ -225,12 +233,9 @@ class CountedCluster:
             return
         command, expected, _, requests = arguments
         for key in range(requests):
-            self.redis.write(command % key + b"\r\n")
+            self.redis.write(command % {b"key": key} + b"\r\n")
             self.redis.flush()
-            reply = self.redis.readline()
-            if expected.startswith(reply):
-                reply += self.redis.read(len(expected) - len(reply))
-            if reply != expected:
+            if (reply := read_reply(self.redis)) != expected:
                 raise RuntimeError(f"kv-redis has replied {reply}")
 
     def count(self, name, sender, *arguments):

@@ -93,6 +93,7 @@ foreach row : [
     ['raises', 1, 3, 3, 30], ['clocks', 1, 3, 3, 30], ['slow_links', 1, 3, 3, 30], ['damage', 1, 8, 8, 8],
     ['addresses', 1, 8, 8, 8], ['group_repair', 1, 8, 8, 8], ['mishaps', 1, 25, 300, 10],
     ['dark', 1, 8, 60, 8], ['transactions', 1, 10, 200, 10], ['intents', 1, 10, 200, 10],
+    ['staging', 1, 6, 200, 30],
     ['ranges', 1, 6, 200, 10], ['range_races', 1, 6, 200, 5],
     ['watched_intents', 1, 3, 30, 8], ['overload', 24, 6, 120, 1], ['absences', 1, 4, 40, 30],
     ['backups', 1, 6, 100, 10], ['backup_races', 1, 4, 60, 10],

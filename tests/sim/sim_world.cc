@@ -683,6 +683,16 @@ SimWorld intents() {
   return world;
 }
 
+/// So few clients compete that most attempts are staged, and the keys have different replicas.
+SimWorld staging() {
+  SimWorld world = intents();
+  world.name = "staging";
+  world.members_min = world.members_max = 5;
+  world.keys_min = world.keys_max = 2;
+  world.clients_min = world.clients_max = 3;
+  return world;
+}
+
 /// Snapshots of a range and renewals, through kills, cuts, moves, lost disks, purges and wrong
 /// clocks.
 SimWorld ranges() {
@@ -1084,6 +1094,7 @@ const std::vector<SimWorld>& worlds() {
                                             intents(),
                                             ranges(),
                                             range_races(),
+                                            staging(),
                                             watched_intents(),
                                             overload(),
                                             absences(),

@@ -1,15 +1,19 @@
 // The scripts of a transaction's driver, and of an intent's settler:
 //
 //   begin KEY[=VALUE]…                  a driver; a key without a value is read
+//   stage KEY[=VALUE]…                  the same, with staging allowed
 //   hold KEY…                           a driver of a hold
 //   continue KEY[=VALUE]…               a driver that continues the hold with the attempt 7
 //   settle KEY [age=MS]                 a settler that has met an intent there, whose primary is a
+//   settle KEY staged                   the same for a staged intent
+//   meet KEY                            another request meets an intent of its attempt
 //   release                             a settler for the attempt that the driver has released last
 //   answers ANSWER[:FOUND]…             one for each step of the batch
 //   tick [MS]                           the time that it asked for has come, or so much has passed
 //
 // FOUND is a version's number, `overdue` for a value whose time has ended, `expired` for one that
-// has gone at that time, or the primary's intent: `pending` or `committed`.
+// has gone at that time, or the primary's intent: `pending` or `committed`. It is
+// `own` for the transaction's own version, and `taken` for a prepare that returns no ballot.
 #include <sstream>
 #include <variant>
 
@@ -25,8 +29,13 @@ class TransactionScript final : public Script {
  public:
   std::string run(const std::string& line) override {
     const Words words(line);
-    if (words[0] == "begin" || words[0] == "hold" || words[0] == "continue") make_driver(words);
-    if (words[0] == "settle") make_settler(words[1]);
+    if (words[0] == "begin" || words[0] == "stage" || words[0] == "hold" || words[0] == "continue")
+      make_driver(words);
+    if (words[0] == "settle") make_settler(words[1], words[2] == "staged");
+    if (words[0] == "meet") {
+      std::get<IntentSettler>(*machine_).add_key(words[1]);
+      return "noted\n";
+    }
     if (words[0] == "release")
       machine_ = std::make_unique<Machine>(IntentSettler(released_, IntentSettler::Driver::ended));
     at_.wall = WallTime(1ms * words.number("age", 0));
@@ -57,11 +66,14 @@ class TransactionScript final : public Script {
                           .action = parts.size() > 1 ? msg::TxnAction::put : msg::TxnAction::read,
                           .condition = ConditionKind::none});
     }
-    machine_ = std::make_unique<Machine>(TransactionDriver(txn, 1, 1s));
+    TransactionDriver driver(txn, 1, 1s);
+    if (words[0] == "stage") driver.allow_staging();
+    machine_ = std::make_unique<Machine>(std::move(driver));
   }
 
-  void make_settler(const std::string& key) {
+  void make_settler(const std::string& key, bool is_staged) {
     at_primary_ = {};
+    at_primary_.is_staged = is_staged;
     at_primary_.attempt = {1, 1};
     at_primary_.primary = "a";
     at_primary_.patience = 1s;
@@ -77,6 +89,7 @@ class TransactionScript final : public Script {
     for (size_t i = 0; i < answers.size(); ++i) {
       const std::vector<std::string> parts = split(words[i + 1] + ":0", ':');
       answers[i].answer = answer_of(parts[0]);
+      if (parts[1] != "taken") answers[i].made_in.push_back({.epoch = 1});
       Record& found = answers[i].records.emplace_back().record;
       at_primary_.is_committed = parts[1] == "committed";
       if (at_primary_.is_committed || parts[1] == "pending") {
@@ -89,7 +102,9 @@ class TransactionScript final : public Script {
         held.context = context_of({5, 1});
         Random random(1);
         found.context = context_of(RegisterDraft(held, 0, WallTime(2s), &random).version());
-      } else {
+      } else if (parts[1] == "own") {
+        found.context = context_of({9, 9});
+      } else if (parts[1] != "taken") {
         found.context = context_of({5, std::stoul(parts[1])});
       }
     }
@@ -97,10 +112,12 @@ class TransactionScript final : public Script {
   }
 
   std::string text_of(const RegisterRequest& step) {
-    constexpr const char* kVerbs[] = {"put",    "read", "look",  "lock",
-                                      "commit", "drop", "apply", "clear"};
+    constexpr const char* kVerbs[] = {"put",  "read",  "look",  "lock", "commit",
+                                      "drop", "apply", "clear", "fence"};
     std::ostringstream out;
-    out << kVerbs[static_cast<size_t>(step.verb())] << ' ' << step.key.view();
+    out << (step.is_staged_lock() ? "staged " : "")
+        << (step.prepares() ? "prepare" : kVerbs[static_cast<size_t>(step.verb())]) << ' '
+        << step.key.view();
     const SharedIntent intent = step.change.value_or(RegisterChange()).intent;
     if (step.verb() == ChangeVerb::lock && step.key.view() == intent->primary) {
       at_primary_ = *intent;

@@ -257,6 +257,8 @@ Result<ExitCode> accept_loss(Session& session, const MemberOptions& options,
                 "that an old directory has may have old values or return after a delete.\n"
                 "If a member runs without its data directory, put that back and restart the member "
                 "first.\n";
+  if (losses.stops_requests)
+    text += std::format("In a cp keyspace, {}.\n", kLossUndoesTransactions);
   const ExitCode shown =
       print(messages,
             options.json ? json_line(Report::object().set("partitions", std::move(list))) : text);

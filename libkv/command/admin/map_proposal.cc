@@ -38,9 +38,10 @@ Result<MapChanged> propose_change(Session& session, HeldMap held, const ChangeMa
     const Duration left =
         time_for_change(deadline - session.clock().now(), session.settings().timeout) +
         allowance_for_map(next.partitions());
-    const Question proposal{
-        held.endpoint, "propose",
-        Report::object().set("map", encode_map(next)).set("capabilities", kOwnCapabilities)};
+    const Question proposal{held.endpoint, "propose",
+                            Report::object()
+                                .set("map", encode_map_for_commands(next))
+                                .set("capabilities", kOwnCapabilities)};
     KV_ASSIGN(const msg::Told told,
               ask_for_change(session.client(), proposal, left, "the change may have been made"));
     if (told.answer == Answer::ok) return MapChanged{next.epoch, held.endpoint};

@@ -57,7 +57,7 @@ std::string reason_to_wait_for_daemon(uint64_t member, const std::string& daemon
   return name + " does not have the change yet, as it has an older cluster map";
 }
 
-/// True if the coordinator still works on writes to a keyspace that has become read-only.
+/// True if the coordinator still works on writes that the new map would not let begin.
 bool finishes_writes(const Report& status) {
   return flag_at(status, {"coordinator", "finishes_writes"});
 }
@@ -160,7 +160,7 @@ std::string reason_to_wait(const Report& row, const Result<Report>& status, Epoc
            " does not enforce the change yet, as it has an older cluster map";
   if (status && finishes_writes(*status))
     return "the coordinator at " + text_at(row, {"endpoint"}) +
-           " has not finished its earlier writes to a read-only keyspace";
+           " has not finished the writes that began before the change";
   for (const std::string place : {"coordinator", "gossip", "node", "repair"}) {
     const std::string daemon = "kv-" + place;
     const bool is_up = text_at(row, {"liveness"}) == "alive" && flag_at(row, {"daemons", daemon});

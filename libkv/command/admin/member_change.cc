@@ -168,7 +168,7 @@ Result<MemberChange> parse_member_change(const std::vector<std::string>& words) 
   if (action == kActions.end())
     return refusal("there is no action " + words[0] +
                    ": list, add, remove, replace, weight, dead, standby, active, undo, label, "
-                   "endpoint, pause, resume, accept-loss or vouch");
+                   "endpoint, pause, resume, accept-loss, vouch or downgrade");
   const bool is_alone = action->second == Action::pause || action->second == Action::resume;
   const bool is_label = action->second == Action::label;
   if (is_label && words.size() < 3) return refusal(kLabelUsage);

@@ -7,6 +7,7 @@
 #include "libkv/command/admin/admin_word.h"
 #include "libkv/command/admin/ask_gossip.h"
 #include "libkv/command/admin/differences.h"
+#include "libkv/command/admin/downgrade.h"
 #include "libkv/command/admin/map_proposal.h"
 #include "libkv/command/admin/member_change.h"
 #include "libkv/command/admin/member_guards.h"
@@ -103,6 +104,12 @@ class MemberCommand {
     if (!dead_plan_.given_up.empty())
       plan["warnings"].append("keys may be lost in " +
                               partitions_of_keyspaces(held.map, dead_plan_.given_up));
+    if (std::ranges::any_of(dead_plan_.given_up, [&held](const PartitionKey& lost) {
+          return std::ranges::any_of(held.map.keyspaces, [&lost](const Keyspace& each) {
+            return each.placement == lost.placement && each.may_have_intents();
+          });
+        }))
+      plan["warnings"].append(kLossUndoesTransactions);
     if (!may_go) plan["warnings"].append("this is refused now: " + may_go.error().what);
     const ExitCode shown = print(messages_, options_.json ? json_line(plan) : plan_text(plan));
     if (shown != ExitCode::done || options_.dry_run) return shown;
@@ -333,6 +340,20 @@ Result<ExitCode> run_on_word(const MemberOptions& options, const OpenSession& op
                  : accept_loss(session, options, messages);
 }
 
+Result<ExitCode> run_downgrade(const MemberOptions& options, const OpenSession& open,
+                               const Messages& messages) {
+  const bool cancels = options.words == std::vector<std::string>{"downgrade", "cancel"};
+  if (!cancels && options.words.size() > 1)
+    return fail(ErrorKind::invalid, "downgrade takes no argument but cancel");
+  if (options.dry_run || options.json || options.standby || options.weight || options.svg ||
+      options.last_copies)
+    return fail(ErrorKind::invalid,
+                "downgrade has no plan, and takes none of the other actions' options");
+  KV_ASSIGN(Session session, open());
+  KV_TRY(cancels ? cancel_downgrade(session, messages) : downgrade(session, messages));
+  return ExitCode::done;
+}
+
 Result<ExitCode> run(MemberOptions options, const OpenSession& open, const Messages& messages) {
   if (!options.words.empty() && options.words[0] == "plan") {
     options.dry_run = true;
@@ -343,6 +364,7 @@ Result<ExitCode> run(MemberOptions options, const OpenSession& open, const Messa
     return fail(ErrorKind::invalid, "--if-absent works only with add");
   if (!lists && (options.words[0] == "accept-loss" || options.words[0] == "vouch"))
     return run_on_word(options, open, messages);
+  if (!lists && options.words[0] == "downgrade") return run_downgrade(options, open, messages);
   MemberChange change;
   if (!lists) {
     KV_ASSIGN(change, parse_member_change(options.words));

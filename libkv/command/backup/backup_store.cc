@@ -186,7 +186,7 @@ Status BackupStore::write_file(const std::string& path,
 }
 
 Status BackupStore::commit(Backup* backup) {
-  const std::string map_bytes = encode_map(backup->map);
+  const std::string map_bytes = encode_map_for_commands(backup->map);
   const auto write_text = [this](const char* name, const std::string& text) {
     return write_file(partial() + name, [&text](ByteSink& sink) { return sink.write(text); });
   };

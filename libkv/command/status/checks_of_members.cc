@@ -231,6 +231,15 @@ void check_mixed_releases(Inspection& in) {
   for (const MemberSurvey* member : in.living())
     if (const std::string release = release_seen(in.survey, *member); !release.empty())
       by_release[release].push_back(member->member);
+  const auto is_downgrading = [](const MemberSurvey* each) { return each->view().is_downgrading; };
+  if (std::ranges::any_of(in.living(), is_downgrading))
+    return in.add(
+        {{},
+         "a downgrade has begun, so some features of " + release_text(kOwnRelease) + " are off",
+         "finish it, or run kv-member downgrade cancel",
+         "",
+         Severity::notice,
+         false});
   if (by_release.size() < 2) return;
   const auto& [oldest, members] = *by_release.begin();
   in.add({members,

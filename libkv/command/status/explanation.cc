@@ -83,7 +83,8 @@ std::string expiry_text(const Report& sibling) {
 
 std::string intent_text(const Report& intent) {
   std::string text = " intent " + shown_at(intent, {"attempt"}) +
-                     (flag_at(intent, {"committed"}) ? " committed" : " pending") + ", began at " +
+                     (flag_at(intent, {"committed"}) ? " committed" : " pending") +
+                     (flag_at(intent, {"staged"}) ? ", staged" : "") + ", began at " +
                      time_at(intent, "began") + ", primary " +
                      printable(text_at(intent, {"primary"}));
   const std::vector<Report>& others = elements_at(intent, {"others"});

@@ -162,11 +162,11 @@ struct SeenMember {
 struct ViewReport {
   std::string cluster;
   ReportedNumber capabilities, wall_time, cluster_time;
-  bool time_is_disputed = false;
+  bool time_is_disputed = false, is_downgrading = false;
   Release release_needed = kOldestServedRelease;
   std::vector<SeenMember> members;
   KV_DECODED(cluster, capabilities, wall_time, cluster_time, time_is_disputed, release_needed,
-             members)
+             is_downgrading, members)
 };
 
 /// Maps the path of each field that the decoder knows, such as `node.hints`, to whether any report

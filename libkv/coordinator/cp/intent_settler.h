@@ -11,6 +11,14 @@
 // - The primary is cleared only when all other keys have confirmed. So a primary without an intent
 //   means that the attempt was aborted, or is wholly applied.
 //
+// A staged attempt may have been acknowledged while its primary is still pending, and its locks
+// arrive in any order. So a missing intent counts only after a *fence*: a round with an accept,
+// after which the lock can never be agreed.
+//
+//   no intent ─▶ fence the primary, and go on by what that finds
+//   pending ───▶ after the patience: fence the others ─┬─ all have the intent ─▶ commit
+//                                                      └─ one lacks it ────────▶ abort
+//
 // Pure. Not thread-safe. After `finished`, no call but the const ones.
 #pragma once
 
@@ -29,7 +37,8 @@ class IntentSettler {
     ended,  ///< It has ended here, so nothing is waited for.
   };
 
-  /// REQUIRES: a majority has held `intent`, or its driver has ended.
+  /// REQUIRES: a majority has held `intent`, or its driver has ended. An ended driver marks a
+  /// staged intent as committed if all locks were agreed.
   IntentSettler(SharedIntent intent, Driver driver);
 
   /// Notes a key that has an intent of the attempt. Once the primary's is gone, nothing lists them.
@@ -47,7 +56,16 @@ class IntentSettler {
   unsigned settled_for_driver() const { return driver_ == Driver::ended ? 0 : removed_; }
 
  private:
-  enum class Phase : uint8_t { looking, aborting, dropping, applying, clearing };
+  enum class Phase : uint8_t {
+    looking,
+    fencing_primary,
+    fencing_others,
+    committing,
+    aborting,
+    dropping,
+    applying,
+    clearing
+  };
 
   void enter(Phase phase, const Moment& at, StepActions* actions);
   void on_primary(const SharedIntent& found, const Moment& at, StepActions* actions);
@@ -55,7 +73,11 @@ class IntentSettler {
   const SharedIntent intent_;
   const Driver driver_;
   std::set<std::string> others_;
-  std::vector<std::string> batch_;  ///< Those of them that the present batch drops or applies.
+  std::vector<std::string> batch_;   ///< Those of them that the present batch has a step for.
+  std::set<std::string> confirmed_;  ///< Those at which a fence has found the intent.
+  /// A majority has held the primary's intent before the present step began. An intent that a
+  /// request meets later must not count, because the step's answer may be older.
+  bool has_seen_primary_;
   Phase phase_ = Phase::looking;
   Instant patient_until_{};
   Duration poll_interval_ = 1ms;

@@ -33,15 +33,16 @@ struct StepActions {
   }
 };
 
-/// Returns a step that has no value and no condition.
-inline RegisterChange step_of(ChangeVerb verb, const PutId& attempt = {}, BytesView primary = {}) {
+/// Returns a step of this attempt that has no value and no condition.
+inline RegisterChange step_of(ChangeVerb verb, const Intent& of = {}) {
   RegisterChange step;
   step.verb = verb;
   step.returns_value = verb == ChangeVerb::read;
   if (step.only_reads()) return step;
   Intent intent;
-  intent.attempt = attempt;
-  intent.primary = primary;
+  intent.attempt = of.attempt;
+  intent.primary = of.primary;
+  intent.is_staged = of.is_staged;
   step.intent = SharedIntent(std::move(intent));
   return step;
 }

@@ -42,10 +42,26 @@ bool is_majority(std::span<const Slot> slots, const Predicate& counts) {
 
 enum class Fate { done, not_done, unknown };
 
+/// A settler may have committed the attempt since, so a missing intent alone shows nothing.
+Fate fate_of_staged_lock(const RegisterRequest& lock, const Record& held, Round round,
+                         std::span<const Ballot> ancestors) {
+  if (!lock.in_doubt) return Fate::not_done;
+  if (held.intent.is_of(lock.change->intent->attempt)) return Fate::done;
+  if (KV_PLANTED(txn_staged_lock_gone_means_lost)) return Fate::not_done;
+  if (const PutId& put = lock.change->put; put != PutId()) {
+    if (has_had(held, round, put)) return Fate::done;
+    if (lock.made_over && has_had(held, round, *lock.made_over)) return Fate::not_done;
+  }
+  return descends_from(ancestors, lock.made_in, lock.made_over)
+      .transform([](bool descends) { return descends ? Fate::done : Fate::not_done; })
+      .value_or(Fate::unknown);
+}
+
 /// The record's last versions, or else its ancestors, show whether a change has been made before.
 Fate fate_of(const RegisterRequest& request, const Record& held, Round round,
              const RegisterDraft& draft, std::span<const Ballot> ancestors) {
   if (KV_PLANTED(make_again)) return Fate::not_done;
+  if (request.is_staged_lock()) return fate_of_staged_lock(request, held, round, ancestors);
   if (request.verb() == ChangeVerb::commit) {
     if (draft.intent().is_of(request.change->intent->attempt))
       return draft.intent()->is_committed ? Fate::done : Fate::not_done;
@@ -110,10 +126,18 @@ bool is_new_lock(const RegisterRequest& request) {
   return request.verb() == ChangeVerb::lock && !request.in_doubt;
 }
 
+/// Returns true if the step's round must end with an accept, after which no staged lock under an
+/// earlier ballot can be agreed.
+bool fences(const RegisterRequest& request, const SharedIntent& held) {
+  if (request.verb() == ChangeVerb::fence)
+    return !held.is_of(request.change->intent->attempt) && !KV_PLANTED(txn_fence_without_accept);
+  return request.verb() == ChangeVerb::drop && request.change->intent->is_staged &&
+         request.is_at_primary();
+}
+
 /// Returns true if other keys' locks may wait for this step, even if its own key has no intent.
 bool decides_other_locks(const RegisterRequest& request) {
-  if (request.verb() == ChangeVerb::drop)
-    return request.key.view() == request.change->intent->primary;
+  if (request.verb() == ChangeVerb::drop) return request.is_at_primary();
   return request.is_step() && request.verb() != ChangeVerb::read &&
          request.verb() != ChangeVerb::lock;
 }
@@ -158,7 +182,8 @@ void RegisterMachine::add(Asked asked, const Moment& at, CoordinatorActions* act
 
 bool RegisterMachine::has_writes() const {
   return std::ranges::any_of(asked_, [](const Asked& each) {
-    return each.request.verb() == ChangeVerb::put || each.request.verb() == ChangeVerb::commit;
+    return each.request.verb() == ChangeVerb::put || each.request.verb() == ChangeVerb::commit ||
+           each.request.is_staged_lock();
   });
 }
 
@@ -180,30 +205,60 @@ void RegisterMachine::begin_round(const Step& step) {
     asked.outcome.reset();
     asked.is_new_doubt = false;
   }
+  reserved_bytes_.reset();
+  refuse_staged_locks(step);
   if (asked_.empty() || ids_.left() < kIdsOfRound) {
     phase_ = Phase::over;
     return;
   }
-  reserved_bytes_.reset();
-  is_leading_ = may_lead();
+  is_leading_ = may_lead(step.at);
   if (!is_leading_) return bid(step);
   const RegisterLead lead = *std::exchange(lead_, std::nullopt);
-  ballot_ = lead.record.ballot;
-  ++ballot_.step;
+  ballot_ = lead.next;
   decide(lead.record, lead.round, KV_PLANTED(tell_from_memory), step);
 }
 
-bool RegisterMachine::may_lead() const {
-  const bool stands =
-      lead_ && lead_->record.ballot.epoch == row().changed && lead_->map_round == row().round;
+bool RegisterMachine::may_lead(const Moment& at) {
+  if (!lead_ || lead_->next.epoch != row().changed || lead_->map_round != row().round) return false;
   // Only the answers to a prepare tell whether the keyspace has reached its size limit.
   const auto must_prepare = [this](const Asked& asked) {
     const RegisterRequest& request = asked.request;
-    return request.in_doubt || needs_reservation(request, lead_->record) ||
-           (plan_->keyspace->bytes_max != 0 && request.change &&
+    return request.in_doubt || request.prepares() || needs_reservation(request, lead_->record) ||
+           (plan_->keyspace->bytes_max != 0 && request.change && !request.is_staged_lock() &&
             may_grow(lead_->record, *request.change));
   };
-  return stands && std::ranges::none_of(asked_, must_prepare);
+  return std::ranges::none_of(asked_, must_prepare) &&
+         (!lead_->lacks_value || replaces_value_of_lead(asked_.front().request, at));
+}
+
+bool RegisterMachine::replaces_value_of_lead(const RegisterRequest& request, const Moment& at) {
+  if (KV_PLANTED(lead_without_its_value)) return true;
+  if (request.verb() != ChangeVerb::put || request.change->renews || !has_room()) return false;
+  RegisterDraft draft(lead_->record, lead_->round, at.best_guess(), &random_);
+  return !draft.intent() && !draft.has(request.change->put) && draft.make(*request.change);
+}
+
+/// Refuses the staged locks that have lost their ballot. A round for them would only disturb the
+/// request that has taken it.
+void RegisterMachine::refuse_staged_locks(const Step& step) {
+  if (KV_PLANTED(txn_stage_under_any_ballot)) return;
+  const Ballot next = lead_ ? lead_->next : Ballot();
+  std::erase_if(asked_, [&](const Asked& asked) {
+    const RegisterRequest& request = asked.request;
+    if (!request.is_staged_lock() || request.in_doubt) return false;
+    if (lead_ && request.change->ballot == next) return false;
+    fail(asked, Answer::busy, "", step);
+    return true;
+  });
+}
+
+/// Returns true if a staged lock can follow the read that the present round has prepared. Such a
+/// lock can neither reserve space nor check the keyspace's size.
+bool RegisterMachine::can_stage(const RegisterRequest& read) const {
+  const size_t old_bytes = record_.value_bytes();
+  const size_t new_bytes = read.change->renews ? old_bytes : read.change->value.size();
+  return !record_.intent && old_bytes + new_bytes <= thresholds.lead_value_bytes_max &&
+         !is_at_limit_ && has_room();
 }
 
 void RegisterMachine::bid(const Step& step) {
@@ -345,12 +400,11 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   }
   judged_at_ = step.at.best_guess();
   RegisterDraft draft(held, round, judged_at_, &random_);
-  bool was_in_doubt = false, adds_value = false, decides_locks = false;
+  bool must_accept = false, adds_value = false, decides_locks = false;
   size_t taken = 0;
   std::vector<Asked> unknown, too_large, over_limit;
   const bool has_room = this->has_room();
-  const bool is_at_limit =
-      !is_leading_ && plan_->keyspace->bytes_max != 0 && answers_.is_at_limit();
+  is_at_limit_ = !is_leading_ && plan_->keyspace->bytes_max != 0 && answers_.is_at_limit();
   for (auto asked = asked_.begin(); asked != asked_.end() && taken < settings_.changes_max;) {
     RegisterRequest& request = asked->request;
     ++taken;
@@ -381,12 +435,12 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
     }
     // Beneath an intent the value may be outdated, so the change waits for that first.
     const bool is_current = !draft.intent() || request.change->continues();
-    if (is_at_limit && !request.in_doubt && is_current && draft.would_grow(*request.change)) {
+    if (is_at_limit_ && !request.in_doubt && is_current && draft.would_grow(*request.change)) {
       over_limit.push_back(std::move(*asked));
       asked = asked_.erase(asked);
       continue;
     }
-    was_in_doubt = was_in_doubt || request.in_doubt;
+    must_accept |= request.in_doubt || fences(request, draft.intent());
     asked->outcome = make(*asked, held, round, &draft);
     adds_value |= asked->outcome->answer == Answer::ok && request.stored_bytes() > 0;
     ++asked;
@@ -413,7 +467,7 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
   } else {
     record_ = held;
   }
-  if ((is_sure || KV_PLANTED(tell_without_accept)) && !draft.has_changed() && !was_in_doubt)
+  if ((is_sure || KV_PLANTED(tell_without_accept)) && !draft.has_changed() && !must_accept)
     return agreed(step);
   record_.kind = RecordKind::linearizable;
   record_.ballot = ballot_;
@@ -425,6 +479,17 @@ void RegisterMachine::decide(const Record& held, Round round, bool is_sure, cons
 RegisterMachine::Outcome RegisterMachine::make(Asked& asked, const Record& held, Round round,
                                                RegisterDraft* draft) {
   RegisterRequest& request = asked.request;
+  if (request.is_staged_lock()) {
+    // The transaction has judged the record that it prepared. A fence ahead of the lock in this
+    // round has already found the intent missing.
+    const bool is_as_prepared =
+        request.change->ballot == ballot_ && &asked == &asked_.front() && !draft->has_changed();
+    if (request.in_doubt || draft->intent() ||
+        (!is_as_prepared && !KV_PLANTED(txn_stage_under_any_ballot)))
+      return {Answer::busy, draft->version(), draft->record()};
+    request.made_in = {ballot_};
+    request.made_over = version_of(held, round);
+  }
   if (request.verb() == ChangeVerb::lock) return try_lock(asked, draft);
   if (request.is_blocked_by(draft->intent())) return {Answer::busy, {}, {}, draft->intent()};
   const Version before = draft->version();
@@ -447,10 +512,14 @@ RegisterMachine::Outcome RegisterMachine::make(Asked& asked, const Record& held,
 }
 
 void RegisterMachine::agreed(const Step& step) {
+  Ballot next = ballot_;
   if (phase_ == Phase::accepting) {
-    lead_.emplace(record_, round_, row().round);
+    ++next.step;
     send_copies(step);
   }
+  const auto prepares = [](const Asked& asked) { return asked.request.prepares(); };
+  if (phase_ == Phase::accepting || std::ranges::any_of(asked_, prepares))
+    lead_.emplace(record_, next, round_, row().round);
   const RegisterFacts facts = this->facts();
   std::vector<Asked> later;
   for (Asked& asked : asked_) {
@@ -464,8 +533,11 @@ void RegisterMachine::agreed(const Step& step) {
     }
     const Record& record = asked.outcome->found ? *asked.outcome->found : record_;
     const Version version = asked.outcome->version.value_or(version_of(record_, round_));
-    step.out.replies.emplace_back(asked.client, reply_to(asked.request, asked.outcome->answer,
-                                                         version, record, judged_at_, facts));
+    ClientReply reply =
+        reply_to(asked.request, asked.outcome->answer, version, record, judged_at_, facts);
+    if (asked.request.prepares() && can_stage(asked.request))
+      std::get<msg::PutDone>(reply).made_in = {next};
+    step.out.replies.emplace_back(asked.client, std::move(reply));
     step.out.arrivals.push_back(asked.request.arrived);
   }
   asked_ = std::move(later);

@@ -18,6 +18,8 @@
 //   the last versions before it is made again. If neither it nor what it was first made over is
 //   there, the record's ancestry decides (register_ancestry.h). If the replicas have forgotten
 //   that, the answer is *unknown*.
+// - A read that prepares leaves a lead, and returns its next ballot. A staged lock is made only
+//   under that ballot. If it is in doubt, it is looked for like a change, but never made again.
 //
 // Pure; deterministic from `seed`. Not thread-safe. After `finished`, no call but take_lead(),
 // take_left(), take_blocked() and abandon().
@@ -41,11 +43,14 @@ struct RegisterSettings {
   size_t changes_max = 128;  ///< In one round.
 };
 
-/// The record that a majority has accepted last, by the same coordinator.
+/// Lets a coordinator go on from the record of its last round, without preparing.
 struct RegisterLead {
   Record record;
+  Ballot next;          ///< A majority has promised it, or accepted the step before it.
   Round round = 0;      ///< That the slots told with it.
   Round map_round = 0;  ///< After another purge it counts no more.
+  /// The record's value was too large to keep, so the next round must begin by replacing it.
+  bool lacks_value = false;
 };
 
 struct RegisterKey {
@@ -107,7 +112,10 @@ class RegisterMachine {
   RegisterFacts facts() const { return {plan_->epoch(), answers_.agreed(), majority()}; }
 
   void begin_round(const Step& step);
-  bool may_lead() const;
+  bool may_lead(const Moment& at);
+  bool replaces_value_of_lead(const RegisterRequest& request, const Moment& at);
+  void refuse_staged_locks(const Step& step);
+  bool can_stage(const RegisterRequest& read) const;
   void bid(const Step& step);
   void ask(msg::RegisterVerb verb, const Step& step);
   void look(const Step& step);
@@ -146,7 +154,8 @@ class RegisterMachine {
   std::optional<Instant> due_;  ///< Patience over, or pause over.
   Duration paused_before_{};    ///< The pauses of this process that `due_` allows for.
   Patience patience_;
-  bool is_leading_ = false;  ///< The present round was not prepared.
+  bool is_leading_ = false;   ///< The present round was not prepared.
+  bool is_at_limit_ = false;  ///< Its prepare has shown that the keyspace must not grow.
   Duration pause_{};
   uint64_t time_ = 0;  ///< Of the highest ballot that was heard of.
   Ballot ballot_;

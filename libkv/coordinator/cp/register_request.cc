@@ -55,7 +55,7 @@ RegisterRequest::RegisterRequest(msg::TxnStep step, Instant now)
 // The value of a committed primary is up to date, so only a lock needs its intent gone. kv-repair's
 // gets, which go everywhere, settle it.
 bool RegisterRequest::is_blocked_by(const SharedIntent& intent) const {
-  if (verb() == ChangeVerb::lock || everywhere) return static_cast<bool>(intent);
+  if (verb() == ChangeVerb::lock || prepares() || everywhere) return static_cast<bool>(intent);
   if (verb() == ChangeVerb::read)
     return intent.is_pending() && !KV_PLANTED(txn_read_beneath_intents);
   return verb() == ChangeVerb::put && intent.is_pending();
@@ -141,7 +141,8 @@ ClientReply reply_to(const RegisterRequest& request, Answer answer, const Versio
     if (request.change->returns_value &&
         !record.is_dead(request.verb() == ChangeVerb::lock ? WallTime() : now))
       found.siblings = record.siblings;
-    if (request.verb() == ChangeVerb::look || request.verb() == ChangeVerb::drop)
+    if (request.verb() == ChangeVerb::look ||
+        (!request.only_reads() && request.verb() != ChangeVerb::lock && request.is_at_primary()))
       found.intent = record.intent;
     return done;
   }

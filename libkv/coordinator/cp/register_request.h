@@ -30,6 +30,10 @@ struct RegisterRequest {
   ChangeVerb verb() const { return change ? change->verb : ChangeVerb::read; }
   bool is_step() const { return change && change->verb != ChangeVerb::put; }
   bool only_reads() const { return !change || change->only_reads(); }
+  bool prepares() const { return change && change->prepares; }
+  bool is_staged_lock() const { return change && change->is_staged_lock(); }
+  /// REQUIRES: it is a step with an intent.
+  bool is_at_primary() const { return key.view() == change->intent->primary; }
   /// Returns true if the request cannot be served until this intent is settled.
   bool is_blocked_by(const SharedIntent& intent) const;
   /// Returns the size of the value that it stores. REQUIRES: it has a change.
@@ -53,6 +57,7 @@ struct RegisterRequest {
   std::vector<Ballot> made_in;
   bool has_all_rounds = true;  ///< False if an earlier try has not reported its rounds.
   bool handed_on = false;      ///< By another coordinator: it is not handed on again.
+  bool has_waited = false;     ///< For an intent.
   bool traced = false;
   bool takes_word = false;       ///< Its client knows the message Underway.
   uint64_t reply_bytes_max = 0;  ///< See ClientGet.

@@ -57,6 +57,13 @@ TransactionDriver::TransactionDriver(msg::ClientTxn request, uint64_t seed, Dura
                      patience_for_keys(request_.keys.size());
 }
 
+void TransactionDriver::allow_staging() {
+  const auto is_small = [](const msg::TxnKey& each) {
+    return each.value.size() <= thresholds.lead_value_bytes_max;
+  };
+  may_stage_ = writes_ && !uses_hold(request_) && std::ranges::all_of(request_.keys, is_small);
+}
+
 void TransactionDriver::start(const Moment& at, StepActions* actions) {
   const Duration time =
       writes(request_) ? time_for_put(request_.time_left) : time_for_get(request_.time_left);
@@ -107,6 +114,12 @@ void TransactionDriver::on_answers(StepAnswers answers, const Moment& at, StepAc
   switch (phase_) {
     case Phase::reading:
       return on_reads(answers, actions);
+    case Phase::preparing:
+      return on_prepared(answers, at, actions);
+    case Phase::staging:
+      return on_staged(answers, at, actions);
+    case Phase::aborting:
+      return on_abort_of_staged(answers[0], at, actions);
     case Phase::locking_primary:
     case Phase::locking_others:
       return on_locks(answers, at, actions);
@@ -159,6 +172,81 @@ void TransactionDriver::on_reads(const StepAnswers& answers, StepActions* action
   passes_ < thresholds.snapshot_passes ? read_all(actions) : begin_attempt(actions);
 }
 
+// Staging.
+
+void TransactionDriver::prepare_all(StepActions* actions) {
+  phase_ = Phase::preparing;
+  for (size_t i = 0; i < found_.size(); ++i) {
+    RegisterChange change = change_at(i, ChangeVerb::read);
+    change.prepares = true;
+    actions->add(key(i), std::move(change), lock_deadline_);
+  }
+}
+
+void TransactionDriver::on_prepared(const StepAnswers& answers, const Moment& at,
+                                    StepActions* actions) {
+  may_stage_ = false;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i].answer == Answer::conflict) return refuse(i, actions);
+    found_[i] = found_by(answers[i]);
+  }
+  if (refuses_size(actions)) return;
+  for (const msg::PutDone& answer : answers)
+    if (answer.answer != Answer::ok && answer.answer != Answer::busy)
+      return abandon(Answer::unavailable, answer.detail, actions);
+  if (at.now >= lock_deadline_) return abandon(Answer::unavailable, obstacle_, actions);
+  const auto lacks_ballot = [](const msg::PutDone& answer) { return answer.made_in.empty(); };
+  if (std::ranges::any_of(answers, lacks_ballot) ||
+      (has_seen_half_of_an_expiry() && !KV_PLANTED(txn_show_half_of_an_expiry))) {
+    std::ranges::fill(found_, Record());
+    return begin_attempt(actions);
+  }
+  phase_ = Phase::staging;
+  ++intent_.attempt.number;
+  intent_.is_staged = true;
+  held_ = intent_at_primary();
+  const SharedIntent at_others(intent_);
+  for (size_t i = 0; i < answers.size(); ++i) {
+    RegisterChange change = change_at(i, ChangeVerb::lock);
+    change.intent = i == primary_ ? held_ : at_others;
+    change.ballot = answers[i].made_in[0];
+    change.returns_value = false;
+    actions->add(key(i), std::move(change), lock_deadline_);
+  }
+}
+
+void TransactionDriver::on_staged(const StepAnswers& answers, const Moment& at,
+                                  StepActions* actions) {
+  const auto count = [&answers](Answer answer) {
+    return static_cast<size_t>(std::ranges::count(answers, answer, &msg::PutDone::answer));
+  };
+  const size_t made = count(Answer::ok), in_doubt = count(Answer::unknown);
+  if (made == answers.size()) return on_committed(actions);
+  if (made + in_doubt == answers.size() && !KV_PLANTED(txn_retry_staged_in_doubt)) {
+    phase_ = Phase::aborting;
+    obstacle_ = std::ranges::find(answers, Answer::unknown, &msg::PutDone::answer)->detail;
+    actions->add(key(primary_), step_of(ChangeVerb::drop, intent_), commit_deadline_);
+    return;
+  }
+  if (made + in_doubt == 0) held_ = {};
+  ++conflicts_;
+  actions->release = std::exchange(held_, {});
+  pause(at, actions);
+}
+
+/// A commit always makes a new version of the primary.
+void TransactionDriver::on_abort_of_staged(const msg::PutDone& answer, const Moment& at,
+                                           StepActions* actions) {
+  if (!is_decided(answer)) return abandon(Answer::unknown, answer.detail, actions);
+  const Record& primary = found_by(answer);
+  if (primary.intent.is_of(intent_.attempt) || primary.context == context_of(request_.put))
+    return on_committed(actions);
+  if (answer.answer != Answer::ok && primary.context != found_[primary_].context)
+    return abandon(Answer::unknown, obstacle_, actions);
+  actions->release = std::exchange(held_, {});
+  pause(at, actions);
+}
+
 // Locking.
 
 std::vector<size_t> TransactionDriver::other_keys() const {
@@ -198,11 +286,12 @@ void TransactionDriver::begin_unless_paused(const Moment& at, StepActions* actio
     delay_limit_ = at.now + std::min(limits::transaction_pause_max, (lock_deadline_ - at.now) / 3);
   is_delayed_ =
       writes(request_) && !request_.is_batch && at.now < paused_until_ && at.now < delay_limit_;
-  if (!is_delayed_) return begin_attempt(actions);
+  if (!is_delayed_) return may_stage_ ? prepare_all(actions) : begin_attempt(actions);
   actions->wake_at = std::min(paused_until_, *delay_limit_);
 }
 
 void TransactionDriver::begin_attempt(StepActions* actions) {
+  intent_.is_staged = false;
   if (std::exchange(intent_.continued_by, {}) != PutId()) {
     intent_.attempt = {seed_, 0};
     intent_.primary = key(primary_);
@@ -338,17 +427,19 @@ void TransactionDriver::commit(StepActions* actions) {
 void TransactionDriver::on_commit(const msg::PutDone& answer, const Moment& at,
                                   StepActions* actions) {
   phase_ = Phase::pausing;
-  if (answer.answer == Answer::ok) {
-    Intent committed = *held_;
-    committed.is_committed = true;
-    held_ = SharedIntent(std::move(committed));
-    return succeed(actions);
-  }
+  if (answer.answer == Answer::ok) return on_committed(actions);
   if (answer.answer == Answer::conflict) return on_aborted(at, actions);
   obstacle_ = answer.detail;
   const bool is_in_doubt = commits_in_doubt_ > 0 || !is_refusal(answer.answer);
   if (is_in_doubt && ++commits_in_doubt_ < kCommitsInDoubtMax) return pause(at, actions);
   abandon(Answer::unavailable, obstacle_, actions);
+}
+
+void TransactionDriver::on_committed(StepActions* actions) {
+  Intent committed = *held_;
+  committed.is_committed = true;
+  held_ = SharedIntent(std::move(committed));
+  succeed(actions);
 }
 
 void TransactionDriver::on_aborted(const Moment& at, StepActions* actions) {
@@ -415,7 +506,9 @@ void TransactionDriver::refuse(size_t index, StepActions* actions) {
 
 void TransactionDriver::abandon(Answer answer, const std::string& why, StepActions* actions) {
   msg::PutDone reply;
-  reply.answer = phase_ == Phase::committing || commits_in_doubt_ > 0 ? Answer::unknown : answer;
+  const bool may_have_committed = phase_ == Phase::staging || phase_ == Phase::aborting ||
+                                  phase_ == Phase::committing || commits_in_doubt_ > 0;
+  reply.answer = may_have_committed ? Answer::unknown : answer;
   reply.detail = why;
   finish(std::move(reply), actions);
 }

@@ -2,6 +2,20 @@
 // a round of one key's register, and the outcome is decided at the *primary*, the smallest key that
 // is written. The idea is that of Percolator (Peng and Dabek, 2010), without timestamps.
 //
+// A transaction that writes small values first tries a *staged* attempt, which waits for one sync.
+// The idea is that of CockroachDB's parallel commits (Taft and others, 2020).
+//
+//   prepare all keys ─▶ lock all keys ─▶ reply ─▶ intent_settler.h commits at the primary
+//
+// - The prepares read the keys, so all conditions and limits are checked before the first lock.
+// - Each lock can be made only under the ballot of its prepare. So whoever finds one of them can
+//   fence the others out with a round of its own.
+// - The attempt has committed if all locks were agreed, and never will if one was not. If that is
+//   unknown, the driver aborts at the primary, which shows whether a settler has committed first.
+//
+// A staged attempt fails if any other request uses one of its keys meanwhile. All other attempts
+// wait for three syncs, but hold the keys that they have got:
+//
 //   lock the primary ─▶ lock the others ─▶ commit at the primary ─▶ reply ─▶ intent_settler.h
 //          ▲                   │ a lock failed        │ aborted
 //          └── a new attempt ◀─┴──────────────────────┘
@@ -46,6 +60,10 @@ class TransactionDriver {
   /// for after a while, and which may come earlier.
   void wait_for_turn() { waits_for_turn_ = true; }
   bool waits_for_turn() const { return waits_for_turn_; }
+  /// Call it before start(), if ClusterMap::allows_staging().
+  void allow_staging();
+  /// Returns true if it has sent staged locks, or may still do so.
+  bool stages() const { return may_stage_ || (held_ && held_->is_staged); }
   /// No attempt to write begins before `end`, unless the transaction has little time left.
   void set_pause(Instant end) { paused_until_ = end; }
   /// Returns true if it waits for the end of a pause. on_tick() may then come early.
@@ -67,6 +85,9 @@ class TransactionDriver {
  private:
   enum class Phase : uint8_t {
     reading,
+    preparing,
+    staging,
+    aborting,
     locking_primary,
     locking_others,
     committing,
@@ -81,6 +102,10 @@ class TransactionDriver {
   void read_all(StepActions* actions);
   void on_reads(const StepAnswers& answers, StepActions* actions);
   void begin_unless_paused(const Moment& at, StepActions* actions);
+  void prepare_all(StepActions* actions);
+  void on_prepared(const StepAnswers& answers, const Moment& at, StepActions* actions);
+  void on_staged(const StepAnswers& answers, const Moment& at, StepActions* actions);
+  void on_abort_of_staged(const msg::PutDone& answer, const Moment& at, StepActions* actions);
   void begin_attempt(StepActions* actions);
   void continue_hold(StepActions* actions);
   SharedIntent intent_at_primary() const;
@@ -91,6 +116,7 @@ class TransactionDriver {
   void on_locks(const StepAnswers& answers, const Moment& at, StepActions* actions);
   void commit(StepActions* actions);
   void on_commit(const msg::PutDone& answer, const Moment& at, StepActions* actions);
+  void on_committed(StepActions* actions);
   void on_aborted(const Moment& at, StepActions* actions);
   void pause(const Moment& at, StepActions* actions);
 
@@ -105,7 +131,7 @@ class TransactionDriver {
   const bool writes_;
   const uint64_t seed_;
   const size_t bytes_max_;
-  bool waits_for_turn_ = false, is_delayed_ = false;
+  bool waits_for_turn_ = false, is_delayed_ = false, may_stage_ = false;
   Instant paused_until_ = Instant::min();
   std::optional<Instant> delay_limit_;  ///< Set when it first meets a pause.
   Random random_;

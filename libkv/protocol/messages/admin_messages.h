@@ -54,7 +54,7 @@
 //     is true, and the keyspaces may be missing.
 // coordinator
 //   It returns only the coordinator's counters, and also takes `histograms`. `finishes_writes` is
-//   present while writes are in flight in a keyspace that refuses new ones.
+//   present while writes are in flight that the cluster map would not let begin.
 // settings
 //   It returns member, and for each daemon the settings with which it was started, without secrets.
 //   Each has `value` and `from`, as in kv-config(1).

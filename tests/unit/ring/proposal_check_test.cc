@@ -54,6 +54,17 @@ TEST(ProposalCheckTest, ACommandOfThePreviousReleaseKeepsWhoChoseNAndAnOlderOneI
               "the command is from a release before 0.7.0: upgrade it");
 }
 
+TEST(ProposalCheckTest, ACommandThatIsTooOldToBeAMemberAddsNone) {
+  const ClusterMap four =
+      *with_keyspace(map_with(4, {.n = 3}), {.name = "cp", .kind = KeyspaceKind::cp});
+  ClusterMap three = four;
+  three.members.pop_back();
+  EXPECT_TRUE(vetted_proposal(three, four, kOwnRelease));
+  EXPECT_FALSE(vetted_proposal(three, four, kOldestServedRelease));
+  three.release = kOldestServedRelease;
+  EXPECT_TRUE(vetted_proposal(three, four, kOldestServedRelease));
+}
+
 TEST(ProposalCheckTest, ANewCpKeyspaceGetsTransactionsAndNoneLosesThem) {
   const ClusterMap plain = map_with(3, {.n = 3});
   const ClusterMap meant = *with_keyspace(plain, {.name = "cp", .kind = KeyspaceKind::cp});

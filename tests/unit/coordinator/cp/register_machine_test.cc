@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "libkv/coordinator/cp/register_read.h"
+#include "libkv/coordinator/register_desk.h"
 #include "libkv/model/register_ancestry.h"
 #include "tests/kit/small_ring.h"
 
@@ -85,7 +86,8 @@ class RegisterMachineTest : public ::testing::Test {
       draft.make(*put(number).change);
       const Ballot parent = parent_ballot(record, 0);
       record = draft.record();
-      record.ballot = {40, number, number, 0};
+      const uint64_t time = static_cast<uint64_t>(microseconds_of(at_.wall)) + number;
+      record.ballot = {40, time, time, 0};
       ancestry_.note(record.ballot, parent);
     }
     held_[2] = held_[3] = record;
@@ -113,7 +115,10 @@ class RegisterMachineTest : public ::testing::Test {
   void take(const msg::RegisterTold& told) {
     CoordinatorActions& actions = next();
     machine_->on_answer(told, at_, &actions);
-    for (const auto& [client, reply] : actions.replies)
+    note_replies();
+  }
+  void note_replies() {
+    for (const auto& [client, reply] : actions_.replies)
       answers_[client] = std::visit([](const auto& done) { return done.answer; }, reply);
   }
   void wait_until_woken() {
@@ -201,6 +206,107 @@ TEST_F(IntentRoundsTest, ALockThatIsRefusedUnderAnOldLeadPreparesAtOnce) {
   // A refusal of that round is contention.
   for (const MemberNumber member : msg::Members{1, 2}) refuse(member);
   EXPECT_TRUE(actions_.outbid);
+}
+
+class StagedRoundsTest : public IntentRoundsTest {
+ protected:
+  /// Prepares the key with members 2 and 3, and returns the lock that can follow under `lead_`.
+  RegisterRequest prepare(uint64_t number) {
+    RegisterRequest read = step(ChangeVerb::read, number);
+    read.change->prepares = true;
+    EXPECT_EQ(run(std::move(read)), Answer::ok);
+    lead_ = machine_->take_lead();
+    RegisterRequest lock = step(ChangeVerb::lock, number);
+    Intent intent = *lock.change->intent;
+    intent.is_staged = true;
+    lock.change->intent = SharedIntent(intent);
+    for (const Ballot& ballot : std::get<msg::PutDone>(actions_.replies.at(0).second).made_in)
+      lock.change->ballot = ballot;
+    return lock;
+  }
+  /// Lets only member 1 accept the lock, and returns it as it is then in doubt.
+  RegisterRequest strand(RegisterRequest lock) {
+    begin(std::move(lock), lead_);
+    answer(1);
+    ancestry_.note(asked_[1].ballot, asked_[1].parent);
+    return machine_->take_left().at(0).request;
+  }
+
+  std::optional<RegisterLead> lead_;
+};
+
+TEST_F(StagedRoundsTest, ALockIsAcceptedUnderTheBallotOfItsPrepare) {
+  run(put(1));
+  RegisterRequest lock = prepare(5);
+  EXPECT_EQ(verb(), msg::RegisterVerb::prepare) << "the prepare writes nothing";
+  const Ballot promised = asked_[2].ballot;
+  begin(std::move(lock), lead_);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  finish();
+  EXPECT_EQ(held_[2].ballot, promised);
+  EXPECT_TRUE(held_[2].intent.is_of({5, 1}));
+}
+
+TEST_F(StagedRoundsTest, ALockThatHasLostItsBallotIsRefusedWithoutARound) {
+  const RegisterRequest lock = prepare(5);
+  begin(step(ChangeVerb::fence, 5), lead_);
+  finish();
+  begin(lock, machine_->take_lead());
+  note_replies();
+  EXPECT_EQ(answers_.at(1), Answer::busy);
+  EXPECT_TRUE(actions_.to_nodes.empty());
+}
+
+TEST_F(StagedRoundsTest, AFenceKeepsALockOfAMinorityFromBeingAgreed) {
+  run(put(1));
+  strand(prepare(5));
+  EXPECT_EQ(run(step(ChangeVerb::fence, 5)), Answer::conflict);
+  EXPECT_GT(held_[2].ballot, held_[1].ballot);
+}
+
+TEST_F(StagedRoundsTest, ALockInDoubtIsFoundAfterItsIntentHasGone) {
+  run(put(1));
+  const Record before = held_[2];
+  const RegisterRequest lock = strand(prepare(5));
+  EXPECT_EQ(run(lock), Answer::busy);
+  EXPECT_FALSE(held_[2].intent) << "it is never made again";
+  bury(before);
+  EXPECT_EQ(run(lock), Answer::busy);
+  Record applied = held_[1];
+  applied.intent = {};
+  bury(applied);
+  EXPECT_EQ(run(lock), Answer::ok);
+  bury(applied);
+  ancestry_ = {};
+  EXPECT_EQ(run(lock), Answer::unknown);
+}
+
+TEST_F(StagedRoundsTest, ALargeValueGetsNoBallot) {
+  RegisterRequest large = put(1);
+  large.change->value = SharedBytes(std::string(5000, 'v'));
+  run(std::move(large));
+  EXPECT_TRUE(prepare(5).change->ballot.is_none());
+}
+
+TEST_F(IntentRoundsTest, ALeadWithoutItsValueServesOnlyARoundThatReplacesIt) {
+  RegisterRequest large = put(1);
+  large.change->value = SharedBytes(std::string(5000, 'v'));
+  run(std::move(large));
+  RegisterDesk desk;
+  desk.begun("k", 1);
+  desk.ended("k", machine_->take_lead());
+  const std::optional<RegisterLead> lead = desk.begun("k", 2);
+  ASSERT_EQ(lead.value().record.value_bytes(), 0U);
+  RegisterRequest renewal = put(2);
+  renewal.change->renews = true;
+  for (const RegisterRequest& request :
+       {get(2), put(2, ConditionKind::absent), put(1), renewal, step(ChangeVerb::lock, 2)}) {
+    begin(request, lead);
+    EXPECT_EQ(verb(), msg::RegisterVerb::prepare);
+  }
+  begin(put(2, ConditionKind::present), lead);
+  EXPECT_EQ(verb(), msg::RegisterVerb::accept);
+  EXPECT_EQ(asked_[1].record.siblings.at(0).value.view(), "v2");
 }
 
 TEST_F(IntentRoundsTest, ALockReservesTheValueThatAStaleReplicaLacks) {

@@ -44,7 +44,7 @@ class PausedTransactionsTest : public ::testing::Test {
     txn.put = {1, 1};
     txn.is_batch = is_batch_;
     txn.keys = {{SharedBytes::copy_of("a"), action}, {SharedBytes::copy_of("b"), action}};
-    transactions_.begin(PeerId{1}, txn, keyspace_, at_);
+    transactions_.begin(PeerId{1}, txn, keyspace_, true, at_);
     while (!transactions_.has_output()) {
       at_.now += 1ms;
       if (at_.now - began == resume) transactions_.pause({1, true}, at_.now, true);

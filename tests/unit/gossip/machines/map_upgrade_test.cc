@@ -61,6 +61,32 @@ TEST_F(MapUpgradeTest, OnlyADowngradeLowersIt) {
   EXPECT_EQ(agree(), kOwnRelease);
 }
 
+TEST_F(MapUpgradeTest, ACpKeyspaceKeepsThePreviousReleaseOutUntilADowngrade) {
+  held_ = *with_keyspace(held_, {.name = "cp", .kind = KeyspaceKind::cp});
+  const auto format_of = [](const std::string& bytes) { return int{bytes.at(1)}; };
+  EXPECT_FALSE(held_.allows_staging());
+  ASSERT_EQ(agree(), kOwnRelease);
+  EXPECT_TRUE(held_.allows_staging());
+  EXPECT_EQ(format_of(encode_map(held_)), 6);
+  EXPECT_EQ(format_of(encode_map_for_commands(held_)), 5);
+
+  held_.downgrade = held_.epoch;
+  EXPECT_FALSE(held_.allows_staging());
+  members_[4].release = kOldestServedRelease;
+  EXPECT_EQ(agree(), kOwnRelease) << "staged intents may be left";
+  EXPECT_NE(held_.downgrade, 0U);
+
+  members_[4].release = kOwnRelease;
+  held_.release = kOldestServedRelease;
+  EXPECT_EQ(agree(), kOldestServedRelease);
+  EXPECT_EQ(format_of(encode_map(held_)), 5);
+  members_[4].release = kOldestServedRelease;
+  EXPECT_EQ(agree(), kOldestServedRelease);
+  members_[4].release = kOwnRelease;
+  EXPECT_EQ(agree(), kOwnRelease) << "the next upgrade needs no command";
+  EXPECT_TRUE(held_.allows_staging());
+}
+
 TEST_F(MapUpgradeTest, OneNewMemberGivesEveryCpKeyspaceTransactions) {
   members_[2].release = members_[3].release = members_[4].release = kOldestServedRelease;
   held_ = *with_keyspace(held_, {.name = "cp", .kind = KeyspaceKind::cp});
